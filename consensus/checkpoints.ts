@@ -56,11 +56,11 @@ export class Checkpoints {
     context: { clusterId: string; signer: Signer; clock: LogClock },
     closed: AbortSignal,
   ): Promise<Checkpoints> {
-    const made = new Checkpoints(store, context, closed);
+    const created = new Checkpoints(store, context, closed);
     const [last] = await store.db.entries(sideRange('checkpoints'), 1, true);
-    if (last) made.#last = last[0].readBigUInt64BE(1);
-    void made.#follow();
-    return made;
+    if (last) created.#last = last[0].readBigUInt64BE(1);
+    void created.#follow();
+    return created;
   }
 
   /** Stored checkpoints at or after `from`, in order. */

@@ -85,7 +85,7 @@ export function decodeRecord(record: Buffer, likely: Likely | null = null): Stor
   // Plain octets: a Buffer for each costs twice as much. Asking for `buffer` is a call into the runtime.
   const { buffer, byteOffset } = record;
   const view = (from: number, to: number): Uint8Array => new Uint8Array(buffer, byteOffset + from, to - from);
-  const isThere = likely !== null && readSafe(record, POSITION_AT) === Number(likely.position);
+  const exists = likely !== null && readSafe(record, POSITION_AT) === Number(likely.position);
   return {
     id,
     stream,
@@ -95,7 +95,7 @@ export function decodeRecord(record: Buffer, likely: Likely | null = null): Stor
     actor,
     reason,
     payload: view(payloadAt, end),
-    position: isThere ? likely.position : record.readBigUInt64BE(POSITION_AT),
+    position: exists ? likely.position : record.readBigUInt64BE(POSITION_AT),
     generation: record.readUInt32BE(9),
     version: readSafe(record, 13),
     node,

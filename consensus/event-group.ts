@@ -25,7 +25,7 @@ export interface SealedEvent {
   readonly record: Buffer;
 }
 
-export interface Judgement {
+export interface Validation {
   readonly waiting: Waiting;
   /** Where the batch stands, in the log or in this group; null when it is refused. */
   readonly appended: Appended | null;
@@ -34,10 +34,10 @@ export interface Judgement {
   answer(): void;
 }
 
-export interface JudgedGroup {
+export interface ValidatedGroup {
   readonly sealed: readonly SealedEvent[];
   /** One for each append, in their order. */
-  readonly judgements: readonly Judgement[];
+  readonly judgements: readonly Validation[];
 }
 
 /** What judging asks of the log at the head. */
@@ -74,19 +74,19 @@ export class StreamVersions {
 }
 
 /** `head` with the generation that new events belong to. */
-export async function judgeGroup(
+export async function validateGroup(
   waiting: readonly Waiting[],
   head: Head,
   context: { facts: LogFacts; versions: StreamVersions; signer: Signer },
-): Promise<JudgedGroup> {
+): Promise<ValidatedGroup> {
   const { facts, versions, signer } = context;
   const ids = waiting.flatMap((w) => w.batch.map((draft) => draft.id));
   const positions = await facts.positionsOfIds(ids);
   const recorded = new Map<string, Position>();
   for (const [i, position] of positions.entries()) if (position !== null) recorded.set(ids[i]!, position);
   const group = new Group(head, { recorded, versions: await versions.of(streamsOf(waiting), facts) }, signer);
-  const judgements = waiting.map((w) => group.judge(w));
-  return { sealed: group.sealed, judgements };
+  const validations = waiting.map((w) => group.judge(w));
+  return { sealed: group.sealed, judgements: validations };
 }
 
 function streamsOf(waiting: readonly Waiting[]): Set<string> {
@@ -123,14 +123,14 @@ class Group {
   }
 
   /** Adds a batch to the group, or not. */
-  judge(waiting: Waiting): Judgement {
+  judge(waiting: Waiting): Validation {
     const { batch, expect } = waiting;
     const before = batch.map((draft) => this.#ids.get(draft.id));
     if (before.some((position) => position !== undefined)) return this.#repeated(waiting, before);
     const conflict = this.#conflictOf(expect);
     if (conflict) {
-      const answer = (): void => waiting.reject(conflict);
-      return { waiting, appended: null, lasting: this.#isOutrun(expect), answer };
+      const response = (): void => waiting.reject(conflict);
+      return { waiting, appended: null, lasting: this.#isOutrun(expect), answer: response };
     }
     const first = this.#position + 1n;
     for (const draft of batch) this.#seal(draft);
@@ -139,7 +139,7 @@ class Group {
   }
 
   /** The same ids again: the same answer. A batch that is recorded only in part, or otherwise, is not the same. */
-  #repeated(waiting: Waiting, before: readonly (Position | undefined)[]): Judgement {
+  #repeated(waiting: Waiting, before: readonly (Position | undefined)[]): Validation {
     const first = before[0];
     if (first !== undefined && before.every((position, i) => position === first + BigInt(i))) {
       const last = first + BigInt(before.length - 1);

@@ -24,17 +24,17 @@ export interface HeadFileContent {
 
 /** Null when there is no file: a log that was never opened here. */
 export async function readHeadFile(path: string): Promise<HeadFileContent | null> {
-  let octets: Buffer;
+  let bytes: Buffer;
   try {
-    octets = await readFile(path);
+    bytes = await readFile(path);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;
   }
-  if (octets.length !== FILE_BYTES) {
-    return { state: null, problem: `head file has ${octets.length} octets instead of ${FILE_BYTES}` };
+  if (bytes.length !== FILE_BYTES) {
+    return { state: null, problem: `head file has ${bytes.length} octets instead of ${FILE_BYTES}` };
   }
-  const slots = [slotOf(octets, 0), slotOf(octets, 1)] as const;
+  const slots = [slotOf(bytes, 0), slotOf(bytes, 1)] as const;
   const states = slots.filter((slot) => slot !== 'empty' && slot !== 'damaged');
   const state = states.reduce<LogState | null>(
     (newest, s) => (newest && newest.writes > s.writes ? newest : s),
@@ -48,10 +48,10 @@ export async function readHeadFile(path: string): Promise<HeadFileContent | null
   return { state, problem: '' };
 }
 
-function slotOf(octets: Buffer, index: number): LogState | 'empty' | 'damaged' {
-  const slot = octets.subarray(index * SLOT_BYTES, (index + 1) * SLOT_BYTES);
-  if (slot.every((octet) => octet === 0)) return 'empty';
-  if (slot.subarray(STATE_BYTES).some((octet) => octet !== 0)) return 'damaged';
+function slotOf(bytes: Buffer, index: number): LogState | 'empty' | 'damaged' {
+  const slot = bytes.subarray(index * SLOT_BYTES, (index + 1) * SLOT_BYTES);
+  if (slot.every((byte) => byte === 0)) return 'empty';
+  if (slot.subarray(STATE_BYTES).some((byte) => byte !== 0)) return 'damaged';
   return decodeState(slot.subarray(0, STATE_BYTES)) ?? 'damaged';
 }
 
@@ -71,19 +71,19 @@ export class HeadFile {
   /** Opens the file for writing; with `fresh`, makes a new one that holds that state in both meanings of the word. */
   static async open(path: string, fresh: LogState | null): Promise<HeadFile> {
     if (fresh) {
-      const made = `${path}.new`;
-      const octets = Buffer.alloc(FILE_BYTES);
-      encodeState(fresh).copy(octets, Number(fresh.writes % 2n) * SLOT_BYTES);
-      if (fresh.writes > 0n) encodeState(fresh).copy(octets, Number((fresh.writes + 1n) % 2n) * SLOT_BYTES);
-      const file = await open(made, 'w', 0o600);
-      await file.writeFile(octets);
+      const created = `${path}.new`;
+      const bytes = Buffer.alloc(FILE_BYTES);
+      encodeState(fresh).copy(bytes, Number(fresh.writes % 2n) * SLOT_BYTES);
+      if (fresh.writes > 0n) encodeState(fresh).copy(bytes, Number((fresh.writes + 1n) % 2n) * SLOT_BYTES);
+      const file = await open(created, 'w', 0o600);
+      await file.writeFile(bytes);
       await file.sync();
       await file.close();
-      await rename(made, path);
+      await rename(created, path);
       await syncFolder(dirname(path));
     }
-    const octets = await readFile(path);
-    const [first, second] = [slotOf(octets, 0), slotOf(octets, 1)].map((slot) =>
+    const bytes = await readFile(path);
+    const [first, second] = [slotOf(bytes, 0), slotOf(bytes, 1)].map((slot) =>
       slot === 'empty' || slot === 'damaged' ? -1n : slot.writes,
     );
     return new HeadFile(await open(path, 'r+'), first! > second! ? 1 : 0);

@@ -84,9 +84,9 @@ export class LevelDatabase {
   everything(range: KeyRange, pieceEntries: number): AsyncGenerator<[Buffer, Buffer][]> {
     const iterator = this.#db.iterator({ ...range, highWaterMarkBytes: READ_BYTES });
     const next = (): Promise<[Buffer, Buffer][]> => this.#read(() => iterator.nextv(pieceEntries));
-    return (async function* pieces() {
+    return (async function* chunks() {
       try {
-        for (let piece = await next(); piece.length > 0; piece = await next()) yield piece;
+        for (let chunk = await next(); chunk.length > 0; chunk = await next()) yield chunk;
       } finally {
         await iterator.close();
       }

@@ -5,7 +5,7 @@
  * An answer that depends on the group, also a conflict or a repetition, is given only when the group is on disk.
  */
 import { AppendQueue, type GroupLimits, type Waiting } from './append-queue.ts';
-import { type Judgement, judgeGroup, StreamVersions } from './event-group.ts';
+import { StreamVersions, type Validation, validateGroup } from './event-group.ts';
 import type { Appended, Draft, Expect } from './event-log.ts';
 import { factsOf } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
@@ -44,8 +44,8 @@ export class LocalSequencer {
     while (this.#queue.length > 0) {
       const group = this.#queue.take(GROUP);
       try {
-        const judgements = await this.#store.write(() => this.#decide(group));
-        for (const judgement of judgements) judgement.answer();
+        const validations = await this.#store.write(() => this.#decide(group));
+        for (const validation of validations) validation.answer();
       } catch (error) {
         this.#versions.clear(); // They may hold what the failed write would have made true.
         for (const waiting of group) waiting.reject(error);
@@ -54,11 +54,13 @@ export class LocalSequencer {
     this.#running = null;
   }
 
-  async #decide(group: readonly Waiting[]): Promise<{ change: Change | null; result: readonly Judgement[] }> {
+  async #decide(
+    group: readonly Waiting[],
+  ): Promise<{ change: Change | null; result: readonly Validation[] }> {
     const context = { facts: factsOf(this.#store), versions: this.#versions, signer: this.#signer };
-    const { sealed, judgements } = await judgeGroup(group, this.#store.state, context);
-    if (sealed.length === 0) return { change: null, result: judgements };
+    const { sealed, judgements: validations } = await validateGroup(group, this.#store.state, context);
+    if (sealed.length === 0) return { change: null, result: validations };
     this.#versions.note(sealed);
-    return { change: { events: sealed, side: [] }, result: judgements };
+    return { change: { events: sealed, side: [] }, result: validations };
   }
 }

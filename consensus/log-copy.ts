@@ -38,15 +38,15 @@ export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogPiece> {
     return { state: store.state, meta, sides };
   });
   const { position } = state;
-  const piece = (entries: Entries): LogPiece => ({ position, octets: encodePiece(entries) });
-  for (let octets = sides.shift(); octets; octets = sides.shift()) yield { position, octets };
+  const chunk = (entries: Entries): LogPiece => ({ position, octets: encodePiece(entries) });
+  for (let bytes = sides.shift(); bytes; bytes = sides.shift()) yield { position, octets: bytes };
   for await (const entries of paged(store.db, { gte: eventKey(1n), lte: eventKey(position) }))
-    yield piece(entries);
+    yield chunk(entries);
   for (const range of INDEX_RANGES) {
     for await (const entries of paged(store.db, range))
-      yield piece(entries.filter(([, value]) => (readPosition(value) ?? 0n) <= position));
+      yield chunk(entries.filter(([, value]) => (readPosition(value) ?? 0n) <= position));
   }
-  yield piece([
+  yield chunk([
     [META_KEY, meta],
     [HEAD_KEY, encodeState(state)],
   ]);
@@ -73,21 +73,21 @@ function encodePiece(entries: Entries): Buffer {
   );
 }
 
-function decodePiece(piece: Buffer): WriteOperation[] {
+function decodePiece(chunk: Buffer): WriteOperation[] {
   const operations: WriteOperation[] = [];
-  for (let at = 0; at < piece.length; ) {
+  for (let at = 0; at < chunk.length; ) {
     const keyAt = at + LENGTHS_BYTES;
-    if (keyAt > piece.length) throw new LogError('log-damaged', 'a piece of the log is cut off');
-    const valueAt = keyAt + piece.readUInt32BE(at);
-    at = valueAt + piece.readUInt32BE(at + 4);
-    if (at > piece.length) throw new LogError('log-damaged', 'a piece of the log is cut off');
-    operations.push({ type: 'put', key: piece.subarray(keyAt, valueAt), value: piece.subarray(valueAt, at) });
+    if (keyAt > chunk.length) throw new LogError('log-damaged', 'a piece of the log is cut off');
+    const valueAt = keyAt + chunk.readUInt32BE(at);
+    at = valueAt + chunk.readUInt32BE(at + 4);
+    if (at > chunk.length) throw new LogError('log-damaged', 'a piece of the log is cut off');
+    operations.push({ type: 'put', key: chunk.subarray(keyAt, valueAt), value: chunk.subarray(valueAt, at) });
   }
   return operations;
 }
 
 export interface LogFromCopy {
-  add(piece: Buffer): Promise<void>;
+  add(chunk: Buffer): Promise<void>;
   /** Behind the last piece. Whether the log is whole is for the scrub to say. */
   finish(): Promise<void>;
   close(): Promise<void>;
@@ -98,7 +98,7 @@ export async function logFromCopy(folder: string): Promise<LogFromCopy> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const db = await LevelDatabase.open(join(folder, 'log'));
   return {
-    add: (piece) => db.write(decodePiece(piece)),
+    add: (chunk) => db.write(decodePiece(chunk)),
     async finish() {
       const state = decodeState((await db.get(HEAD_KEY)) ?? Buffer.alloc(0));
       if (!state) throw new LogError('log-damaged', 'the copy of the log has no head');

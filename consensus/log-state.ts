@@ -46,16 +46,16 @@ export function encodeState(state: LogState): Buffer {
 }
 
 /** Null when it is not one, or was altered. */
-export function decodeState(octets: Buffer): LogState | null {
-  if (octets.length !== STATE_BYTES || !octets.subarray(0, 4).equals(MAGIC)) return null;
-  if (octets.readUInt32BE(4) !== FORMAT) return null;
-  if (!hashOf(octets.subarray(0, CHECK_AT)).equals(octets.subarray(CHECK_AT))) return null;
+export function decodeState(bytes: Buffer): LogState | null {
+  if (bytes.length !== STATE_BYTES || !bytes.subarray(0, 4).equals(MAGIC)) return null;
+  if (bytes.readUInt32BE(4) !== FORMAT) return null;
+  if (!hashOf(bytes.subarray(0, CHECK_AT)).equals(bytes.subarray(CHECK_AT))) return null;
   const digest = (n: number): Buffer =>
-    octets.subarray(DIGESTS_AT + n * HASH_BYTES, DIGESTS_AT + (n + 1) * HASH_BYTES);
+    bytes.subarray(DIGESTS_AT + n * HASH_BYTES, DIGESTS_AT + (n + 1) * HASH_BYTES);
   return {
-    generation: octets.readUInt32BE(8),
-    position: octets.readBigUInt64BE(12),
-    writes: octets.readBigUInt64BE(20),
+    generation: bytes.readUInt32BE(8),
+    position: bytes.readBigUInt64BE(12),
+    writes: bytes.readBigUInt64BE(20),
     hash: digest(0),
     vault: digest(1),
     checkpoints: digest(2),
@@ -64,5 +64,5 @@ export function decodeState(octets: Buffer): LogState | null {
 
 /** Adds an entry's check to a digest, or takes it out again. */
 export function xorDigest(digest: Uint8Array, check: Uint8Array): Uint8Array {
-  return digest.map((octet, i) => octet ^ check[i]!);
+  return digest.map((byte, i) => byte ^ check[i]!);
 }

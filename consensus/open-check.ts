@@ -150,8 +150,8 @@ async function checkBack(db: LevelDatabase, state: LogState): Promise<Damage | n
 async function checkVault(db: LevelDatabase, state: LogState): Promise<Damage | null> {
   let digest: Uint8Array = EMPTY_STATE.vault;
   try {
-    for await (const piece of db.everything(sideRange('vault'), CHECK_EVENTS)) {
-      for (const [key, stored] of piece) {
+    for await (const chunk of db.everything(sideRange('vault'), CHECK_EVENTS)) {
+      for (const [key, stored] of chunk) {
         sideValue(key, stored);
         digest = xorDigest(digest, storedCheck(stored));
       }

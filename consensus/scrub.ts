@@ -16,8 +16,8 @@ import { tablesProblem } from './leveldb/check-tables.ts';
 import { EMPTY_STATE, xorDigest } from './log-state.ts';
 import { type Damage, damageOf } from './open-check.ts';
 import { type SideSpace, sideValue, storedCheck } from './side-entry.ts';
-import { decodeSignedHead, signedHeadHolds } from './signed-head.ts';
-import { type KeyRing, signatureHolds } from './signing.ts';
+import { decodeSignedHead, verifySignedHead } from './signed-head.ts';
+import { type KeyRing, verifySignature } from './signing.ts';
 
 const SIDE_ENTRIES = 500;
 /** Checked on all cores at once: with more of them a mail would wait for its turn. */
@@ -56,10 +56,10 @@ export async function scrubStore(store: LevelStore, options: ScrubOptions): Prom
 
 async function scrubEvents(store: LevelStore, to: Position, options: ScrubOptions): Promise<void> {
   let started = performance.now();
-  for await (const piece of verifiedPieces(store, 1n, to)) {
-    for (let at = 0; at < piece.length; at += SIGNATURES) {
-      const events = piece.slice(at, at + SIGNATURES);
-      const holds = await Promise.all(events.map((event) => signatureHolds(event, options.keys)));
+  for await (const chunk of verifiedPieces(store, 1n, to)) {
+    for (let at = 0; at < chunk.length; at += SIGNATURES) {
+      const events = chunk.slice(at, at + SIGNATURES);
+      const holds = await Promise.all(events.map((event) => verifySignature(event, options.keys)));
       const forged = events[holds.indexOf(false)];
       if (forged) throw damaged(forged.position, `is not signed by ${forged.node}`);
       await scrubIndexes(store, events);
@@ -83,15 +83,15 @@ async function scrubIndexes(store: LevelStore, events: readonly StoredEvent[]): 
 async function scrubSide(store: LevelStore, space: SideSpace, options: ScrubOptions): Promise<void> {
   // Between writes, the range and the digest that belongs to it are taken together. Read at once: what is erased
   // under an open iterator stays in LevelDB's files.
-  const { pieces, expected } = await store.exclusive(async () => {
-    const pieces: [Buffer, Buffer][][] = [];
-    for await (const piece of store.db.everything(sideRange(space), SIDE_ENTRIES)) pieces.push(piece);
-    return { pieces, expected: store.state[space] };
+  const { pieces: chunks, expected } = await store.exclusive(async () => {
+    const chunks: [Buffer, Buffer][][] = [];
+    for await (const chunk of store.db.everything(sideRange(space), SIDE_ENTRIES)) chunks.push(chunk);
+    return { pieces: chunks, expected: store.state[space] };
   });
   let digest: Uint8Array = EMPTY_STATE[space];
-  for (const piece of pieces) {
+  for (const chunk of chunks) {
     const started = performance.now();
-    for (const [key, stored] of piece) {
+    for (const [key, stored] of chunk) {
       const value = sideValue(key, stored);
       digest = xorDigest(digest, storedCheck(stored));
       if (space === 'checkpoints') await checkCheckpoint(store, key.readBigUInt64BE(1), value, options.keys);
@@ -110,7 +110,7 @@ async function checkCheckpoint(
   keys: KeyRing,
 ): Promise<void> {
   const checkpoint = decodeSignedHead(value);
-  const holds = checkpoint?.position === position && signedHeadHolds(checkpoint, keys);
+  const holds = checkpoint?.position === position && verifySignedHead(checkpoint, keys);
   if (!holds) throw damaged(position, 'has a checkpoint that is not signed');
   const event = await store.eventAt(position);
   if (Buffer.compare(event.hash, checkpoint.hash) !== 0)

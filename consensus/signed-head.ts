@@ -5,7 +5,7 @@
  * position, hash, time, node. No field can hold a line feed. The purpose keeps one kind from passing for the other.
  */
 import type { Head } from './event-log.ts';
-import { type KeyRing, messageSignatureHolds, type Signer } from './signing.ts';
+import { type KeyRing, type Signer, verifyMessageSignature } from './signing.ts';
 
 export type HeadPurpose = 'checkpoint' | 'export';
 
@@ -31,8 +31,8 @@ export function signHead(
   return { ...unsigned, signature: signer.sign(Buffer.from(linesOf(unsigned))) };
 }
 
-export function signedHeadHolds(signed: SignedHead, keys: KeyRing): boolean {
-  return messageSignatureHolds(signed.node, Buffer.from(linesOf(signed)), signed.signature, keys);
+export function verifySignedHead(signed: SignedHead, keys: KeyRing): boolean {
+  return verifyMessageSignature(signed.node, Buffer.from(linesOf(signed)), signed.signature, keys);
 }
 
 function linesOf(head: Unsigned): string {
@@ -56,8 +56,8 @@ export function encodeSignedHead(signed: SignedHead): Buffer {
 }
 
 /** Null when it is not one. */
-export function decodeSignedHead(octets: Uint8Array): SignedHead | null {
-  const parts = Buffer.from(octets).toString('utf8').split('\n');
+export function decodeSignedHead(bytes: Uint8Array): SignedHead | null {
+  const parts = Buffer.from(bytes).toString('utf8').split('\n');
   const [title, clusterId, generation, position, hash, atMs, node, signature, rest] = parts;
   const purpose = /^sealgate (checkpoint|export) 1$/.exec(title ?? '')?.[1] as HeadPurpose | undefined;
   if (!purpose || rest !== '' || parts.length !== 9 || !/^\d{1,20}$/.test(position!)) return null;

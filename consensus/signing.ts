@@ -38,12 +38,12 @@ export function rawEd25519(key: KeyObject): Buffer {
 /** In the thread pool: a scrub verifies many and must leave the loop free. */
 const verifyInPool = promisify<null, Uint8Array, KeyObject, Uint8Array, boolean>(verify);
 
-export async function signatureHolds(event: StoredEvent, keys: KeyRing): Promise<boolean> {
+export async function verifySignature(event: StoredEvent, keys: KeyRing): Promise<boolean> {
   const key = keys(event.node, event.position);
   return key !== null && (await verifyInPool(null, event.hash, key, event.signature));
 }
 
-export function messageSignatureHolds(
+export function verifyMessageSignature(
   node: string,
   message: Uint8Array,
   signature: Uint8Array,

@@ -27,8 +27,8 @@ export function snapshotFiles(folder: string, store: LevelStore): SnapshotStore 
       const path = pathOf(name);
       await mkdir(folder, { recursive: true, mode: 0o700 });
       const header = headerOf(at);
-      const made = `${path}.new`;
-      const file = await open(made, 'w', 0o600);
+      const created = `${path}.new`;
+      const file = await open(created, 'w', 0o600);
       try {
         await file.writeFile(header);
         await file.writeFile(data);
@@ -37,7 +37,7 @@ export function snapshotFiles(folder: string, store: LevelStore): SnapshotStore 
       } finally {
         await file.close();
       }
-      await rename(made, path);
+      await rename(created, path);
       await syncFolder(folder);
     },
     async load(name) {
@@ -57,18 +57,18 @@ function headerOf(at: Head): Buffer {
   return header;
 }
 
-function decode(octets: Buffer | null): { at: Head; data: Uint8Array } | null {
-  if (!octets || octets.length < HEADER_BYTES + HASH_BYTES) return null;
-  const end = octets.length - HASH_BYTES;
-  const check = createHash('sha256').update(octets.subarray(0, end)).digest();
-  if (!check.equals(octets.subarray(end)) || !octets.subarray(0, 4).equals(MAGIC)) return null;
-  if (octets.readUInt32BE(4) !== FORMAT) return null;
+function decode(bytes: Buffer | null): { at: Head; data: Uint8Array } | null {
+  if (!bytes || bytes.length < HEADER_BYTES + HASH_BYTES) return null;
+  const end = bytes.length - HASH_BYTES;
+  const check = createHash('sha256').update(bytes.subarray(0, end)).digest();
+  if (!check.equals(bytes.subarray(end)) || !bytes.subarray(0, 4).equals(MAGIC)) return null;
+  if (bytes.readUInt32BE(4) !== FORMAT) return null;
   const at = {
-    position: octets.readBigUInt64BE(12),
-    hash: octets.subarray(20, HEADER_BYTES),
-    generation: octets.readUInt32BE(8),
+    position: bytes.readBigUInt64BE(12),
+    hash: bytes.subarray(20, HEADER_BYTES),
+    generation: bytes.readUInt32BE(8),
   };
-  return { at, data: octets.subarray(HEADER_BYTES, end) };
+  return { at, data: bytes.subarray(HEADER_BYTES, end) };
 }
 
 async function isOnChain(store: LevelStore, at: Head): Promise<boolean> {

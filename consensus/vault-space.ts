@@ -54,8 +54,8 @@ export class VaultSpace implements VaultStore {
 
   async names(prefix: string): Promise<string[]> {
     const found: string[] = [];
-    for await (const piece of this.#store.db.everything(sideRange('vault'), PIECE_ENTRIES)) {
-      for (const [key] of piece) found.push(key.toString('utf8', 1));
+    for await (const chunk of this.#store.db.everything(sideRange('vault'), PIECE_ENTRIES)) {
+      for (const [key] of chunk) found.push(key.toString('utf8', 1));
     }
     return found.filter((name) => name.startsWith(prefix));
   }

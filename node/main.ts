@@ -10,14 +10,14 @@
 
 import { parseArgs } from 'node:util';
 import { ExtensionError } from '#node/formats/extensions/extension-error.ts';
-import { OwnedError, ownPart } from '#node/host/supervisor/claim-data-folder.ts';
+import { claimProcess, OwnedError } from '#node/host/supervisor/claim-data-folder.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { type SupervisorLink, supervisorLink } from '#node/host/supervisor/supervisor-link.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { followLogLevel } from '#node/platform/levels/log-level.ts';
-import { AFTER_START_MS, giveBackAtRest } from '#node/platform/runtime/idle-memory.ts';
+import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
 import { processLog, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { isAbandoned, isSupervised, isUnit, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
@@ -116,7 +116,7 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
     setTimeout(() => process.exit(1), STOP_WAIT_MS).unref();
   });
   const context = contextOf(name, (await link?.settings) ?? (await settingsReader(name, args))());
-  await ownPart(context, name, supervised);
+  await claimProcess(context, name, supervised);
   const { start } = await PROCESSES[name]();
   const running = await start(context).catch(async (error: Error) => {
     if (error instanceof ExtensionError) throw new SettingsError(error.message);
@@ -126,7 +126,7 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
   });
   stop = stopOnSignals(running, context);
   void link?.tell('ready');
-  giveBackAtRest(AFTER_START_MS);
+  releaseMemoryWhenIdle(AFTER_START_MS);
 }
 
 async function runSupervisor(args: string[]): Promise<void> {
@@ -141,7 +141,7 @@ async function runSupervisor(args: string[]): Promise<void> {
   };
   const { superviseGateway } = await import('./host/supervisor/supervisor.ts');
   stopOnSignals(await superviseGateway(context, args, readSettings), context);
-  giveBackAtRest(AFTER_START_MS);
+  releaseMemoryWhenIdle(AFTER_START_MS);
 }
 
 async function main(): Promise<void> {

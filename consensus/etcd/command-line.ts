@@ -54,7 +54,7 @@ const HISTORY = '10m'; // A watch that is farther behind starts anew.
 const CORRUPT_CHECK_EVERY = '6h';
 const NAME = /^[A-Za-z0-9][A-Za-z0-9.-]{0,80}$/;
 
-export function startLine(version: EtcdVersion, start: MemberStart): string[] {
+export function commandLine(version: EtcdVersion, start: MemberStart): string[] {
   const { self, members, files } = start;
   for (const { name } of [self, ...members])
     if (!NAME.test(name)) throw new RangeError(`not a name of a member: ${JSON.stringify(name)}`);

@@ -103,8 +103,8 @@ export class Endpoint {
     return new Promise<R>((resolve, reject) => {
       const call = this.#client.makeUnaryRequest<Buffer, R>(
         method.path,
-        (octets) => octets,
-        (octets) => method.decode(octets),
+        (bytes) => bytes,
+        (bytes) => method.decode(bytes),
         payload,
         metadata(options.leaderless ?? false),
         { deadline: Date.now() + Math.max(1, endMs - performance.now()) },
@@ -123,9 +123,9 @@ export class Endpoint {
   async exchange<Q, R>(method: Method<Q, R>, request: Q, timeoutMs: number): Promise<R> {
     const stream = await this.stream(method.path, timeoutMs);
     return new Promise<R>((resolve, reject) => {
-      stream.on('data', (octets: Uint8Array) => {
+      stream.on('data', (bytes: Uint8Array) => {
         stream.end();
-        resolve(method.decode(octets));
+        resolve(method.decode(bytes));
       });
       stream.on('error', (error: ServiceError) => reject(failureOf(error.code, error.details)));
       stream.on('end', () => reject(new QuorumError('unclear', 'the stream ended without an answer')));
@@ -137,11 +137,11 @@ export class Endpoint {
   async stream(path: string, timeoutMs?: number): Promise<Stream> {
     await this.#ready(Math.min(CONNECT_MS, timeoutMs ?? CONNECT_MS));
     const deadline = timeoutMs === undefined ? {} : { deadline: Date.now() + timeoutMs };
-    const as = (octets: Uint8Array): Buffer => Buffer.from(octets.buffer, octets.byteOffset, octets.length);
+    const as = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     return this.#client.makeBidiStreamRequest<Uint8Array, Uint8Array>(
       path,
       as,
-      (octets) => octets,
+      (bytes) => bytes,
       metadata(false),
       deadline,
     );

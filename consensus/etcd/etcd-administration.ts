@@ -45,14 +45,14 @@ export class EtcdAdministration {
   }
 
   async members(): Promise<readonly Member[]> {
-    const asked = { timeoutMs: CALL_MS, kind: 'read' } as const;
-    return (await this.#set.call(MEMBER_LIST, null, asked)).members;
+    const request = { timeoutMs: CALL_MS, kind: 'read' } as const;
+    return (await this.#set.call(MEMBER_LIST, null, request)).members;
   }
 
   /** As the first one to answer knows them, perhaps old; also without a quorum, and soon. */
   async knownMembers(): Promise<readonly Member[]> {
-    const asked = { timeoutMs: STATUS_MS, kind: 'read' } as const;
-    const { members } = await this.#set.attempt(asked, (endpoint, timeoutMs) =>
+    const request = { timeoutMs: STATUS_MS, kind: 'read' } as const;
+    const { members } = await this.#set.attempt(request, (endpoint, timeoutMs) =>
       endpoint.unary(KNOWN_MEMBERS, null, { timeoutMs, leaderless: true }),
     );
     return members;
@@ -104,8 +104,8 @@ export class EtcdAdministration {
   }
 
   async disarm(memberId: bigint, kind: 'no-space' | 'corrupt'): Promise<void> {
-    const asked = { timeoutMs: CALL_MS, kind: 'repeatable' } as const;
-    await this.#set.call(ALARM_DISARM, { memberId, kind }, asked);
+    const request = { timeoutMs: CALL_MS, kind: 'repeatable' } as const;
+    await this.#set.call(ALARM_DISARM, { memberId, kind }, request);
   }
 
   /** Drops all history before the revision. One that was dropped already is fine. */

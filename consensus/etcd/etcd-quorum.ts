@@ -66,8 +66,8 @@ export class EtcdQuorum implements KeyValueQuorum {
   }
 
   async range(request: RangeRequest, options: CallOptions = {}): Promise<RangeResult> {
-    const asked = { timeoutMs: RANGE_MS, ...options, kind: 'read' } as const;
-    const { header, values, more } = await this.#endpoints.call(RANGE, this.#keys.range(request), asked);
+    const query = { timeoutMs: RANGE_MS, ...options, kind: 'read' } as const;
+    const { header, values, more } = await this.#endpoints.call(RANGE, this.#keys.range(request), query);
     this.#leader.note(header.raftTerm);
     return { values: values.map((value) => this.#keys.own(value)), more, revision: header.revision };
   }
@@ -83,8 +83,8 @@ export class EtcdQuorum implements KeyValueQuorum {
   async grant(ttlMs: number): Promise<Lease> {
     const ttlSeconds = Math.ceil(ttlMs / 1_000);
     // Asked twice, the lease that nobody knows of runs out.
-    const asked = { timeoutMs: LEASE_MS, kind: 'repeatable' } as const;
-    const lease = await this.#endpoints.call(LEASE_GRANT, { ttlSeconds }, asked);
+    const request = { timeoutMs: LEASE_MS, kind: 'repeatable' } as const;
+    const lease = await this.#endpoints.call(LEASE_GRANT, { ttlSeconds }, request);
     return { id: lease.id, ttlMs: Number(lease.ttlSeconds) * 1_000 };
   }
 

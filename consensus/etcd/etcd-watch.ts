@@ -70,11 +70,11 @@ export class EtcdWatch implements Watch {
     const stands = new Promise<void>((resolve, reject) => {
       fail = reject;
       const life = this.#watchLife(endpoint, stream, timeoutMs, (error) => fail(error));
-      stream.on('data', (octets: Uint8Array) => {
+      stream.on('data', (bytes: Uint8Array) => {
         life.seen();
         if (this.#ended || this.#stream !== stream) return;
         try {
-          const response = WATCH.decode(octets);
+          const response = WATCH.decode(bytes);
           this.#take(response);
           if (response.created) {
             life.stands();
@@ -104,14 +104,14 @@ export class EtcdWatch implements Watch {
   /** Reports silence as a failure: before the watch stands after `openMs`, later after SILENCE_MS. */
   #watchLife(endpoint: Endpoint, stream: Stream, openMs: number, fail: (error: Error) => void) {
     let lastMs = performance.now();
-    let patienceMs = openMs;
+    let timeoutMs = openMs;
     let asking = false;
     const seen = (): void => {
       lastMs = performance.now();
     };
     const timer = setInterval(
       () => {
-        if (performance.now() - lastMs > patienceMs) {
+        if (performance.now() - lastMs > timeoutMs) {
           clearInterval(timer);
           stream.cancel();
           fail(new QuorumError('unavailable', 'the watch stream is silent'));
@@ -123,7 +123,7 @@ export class EtcdWatch implements Watch {
     return {
       seen,
       stands: () => {
-        patienceMs = SILENCE_MS;
+        timeoutMs = SILENCE_MS;
         asking = true;
       },
       stop: () => clearInterval(timer),

@@ -21,6 +21,7 @@ import {
   readHeaderOnly,
 } from './method.ts';
 import {
+  bytes,
   chosenInteger,
   encode,
   type Field,
@@ -29,7 +30,6 @@ import {
   integer,
   type MessageFields,
   message,
-  octets,
   text,
 } from './protobuf.ts';
 
@@ -97,7 +97,7 @@ function operationField(operation: Operation): Field {
       return message(1, rangeFields(operation));
     case 'put': {
       const { key, value, lease } = operation;
-      return message(2, [text(1, key), octets(2, value), integer(3, lease ?? 0n)]);
+      return message(2, [text(1, key), bytes(2, value), integer(3, lease ?? 0n)]);
     }
     case 'delete':
       return message(3, [text(1, operation.key), text(2, operation.end ?? '')]);

@@ -5,7 +5,7 @@ export interface Method<Request, Response> {
   /** `/etcdserverpb.<service>/<procedure>`, the gRPC path. */
   readonly path: string;
   encode(request: Request): Buffer;
-  decode(octets: Uint8Array): Response;
+  decode(bytes: Uint8Array): Response;
 }
 
 /** Field 1 of every response. Revision 0n: the procedure has nothing to do with keys. */
@@ -32,8 +32,8 @@ export function readHeader(reader: FieldReader): ResponseHeader {
 }
 
 /** For procedures whose answer says no more than that it was done. */
-export function readHeaderOnly(octets: Uint8Array): ResponseHeader {
-  const reader = new FieldReader(octets);
+export function readHeaderOnly(bytes: Uint8Array): ResponseHeader {
+  const reader = new FieldReader(bytes);
   let header = NO_HEADER;
   while (reader.next()) if (reader.number === HEADER_FIELD) header = readHeader(reader.message());
   return header;

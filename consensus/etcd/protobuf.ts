@@ -37,10 +37,10 @@ export function chosenInteger(number: number, value: bigint | number): Field {
 
 export const flag = (number: number, value: boolean): Field => integer(number, value ? 1 : 0);
 
-export const octets = (number: number, value: Uint8Array): Field =>
+export const bytes = (number: number, value: Uint8Array): Field =>
   value.length === 0 ? null : delimited(number, value.length, value);
 
-export const text = (number: number, value: string): Field => octets(number, Buffer.from(value, 'utf8'));
+export const text = (number: number, value: string): Field => bytes(number, Buffer.from(value, 'utf8'));
 
 /** Written even when it is empty: a message that is there differs from one that is not. */
 export function message(number: number, fields: MessageFields): Field {
@@ -117,8 +117,8 @@ export class FieldReader {
   #wireType = VARINT;
   #read = true;
 
-  constructor(octets: Uint8Array) {
-    this.#octets = octets;
+  constructor(bytes: Uint8Array) {
+    this.#octets = bytes;
   }
 
   next(): boolean {
@@ -193,13 +193,13 @@ export class FieldReader {
     let scale = 1;
     let high = 0n;
     for (let count = 0; count < VARINT_BYTES_MAX; count += 1) {
-      const octet = this.#octets[this.#at++];
-      if (octet === undefined) throw new ProtobufError('a number ends beyond its message');
+      const byte = this.#octets[this.#at++];
+      if (byte === undefined) throw new ProtobufError('a number ends beyond its message');
       if (count < 7) {
-        low += (octet & 0x7f) * scale;
+        low += (byte & 0x7f) * scale;
         scale *= 128;
-      } else high |= BigInt(octet & 0x7f) << BigInt(7 * count);
-      if (octet < 0x80) return count < 7 ? BigInt(low) : BigInt(low) | high;
+      } else high |= BigInt(byte & 0x7f) << BigInt(7 * count);
+      if (byte < 0x80) return count < 7 ? BigInt(low) : BigInt(low) | high;
     }
     throw new ProtobufError('a number is longer than ten octets');
   }

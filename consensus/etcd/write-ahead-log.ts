@@ -9,7 +9,7 @@
  * See: etcd server/storage/wal (doc.go, walpb/record.proto), raftpb HardState and Entry; the same from 3.0 to 3.6.
  */
 import { crc32c } from '../leveldb/crc32c.ts';
-import { chosenInteger, encode, FieldReader, octets, ProtobufError } from './protobuf.ts';
+import { bytes, chosenInteger, encode, FieldReader, ProtobufError } from './protobuf.ts';
 
 const FRAME_BYTES = 8;
 const LENGTH_MASK = (1n << 56n) - 1n;
@@ -55,7 +55,7 @@ export function commitOfAll(segment: Buffer): CommitOfAll | null {
   const record = encode([
     chosenInteger(1, STATE),
     chosenInteger(2, crc32c(data, 0, data.length, sum)),
-    octets(3, data),
+    bytes(3, data),
   ]);
   return { offset, octets: framed(record), entries: last - state.commit };
 }

@@ -24,28 +24,27 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
 ];
 
 /** Of octets [from, to), as an unsigned number; `before`: that of the octets in front of them. */
-export function crc32c(octets: Uint8Array, from = 0, to: number = octets.length, before = 0): number {
+export function crc32c(bytes: Uint8Array, from = 0, to: number = bytes.length, before = 0): number {
   let crc = ~before;
   let at = from;
   for (; at + 8 <= to; at += 8) {
-    const low =
-      crc ^ (octets[at]! | (octets[at + 1]! << 8) | (octets[at + 2]! << 16) | (octets[at + 3]! << 24));
+    const low = crc ^ (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24));
     crc =
       T7[low & 0xff]! ^
       T6[(low >>> 8) & 0xff]! ^
       T5[(low >>> 16) & 0xff]! ^
       T4[low >>> 24]! ^
-      T3[octets[at + 4]!]! ^
-      T2[octets[at + 5]!]! ^
-      T1[octets[at + 6]!]! ^
-      T0[octets[at + 7]!]!;
+      T3[bytes[at + 4]!]! ^
+      T2[bytes[at + 5]!]! ^
+      T1[bytes[at + 6]!]! ^
+      T0[bytes[at + 7]!]!;
   }
-  for (; at < to; at++) crc = T0[(crc ^ octets[at]!) & 0xff]! ^ (crc >>> 8);
+  for (; at < to; at++) crc = T0[(crc ^ bytes[at]!) & 0xff]! ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 
 /** As LevelDB stores it, since a CRC of octets that hold their own CRC says little. */
-export function maskedCrc32c(octets: Uint8Array, from: number, to: number): number {
-  const crc = crc32c(octets, from, to);
+export function maskedCrc32c(bytes: Uint8Array, from: number, to: number): number {
+  const crc = crc32c(bytes, from, to);
   return (((crc >>> 15) | (crc << 17)) + MASK) >>> 0;
 }

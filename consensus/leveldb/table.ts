@@ -37,7 +37,7 @@ function checkTable(file: Buffer): void {
   const handles = file.subarray(footerAt, footerAt + HANDLES_BYTES);
   const [metaIndex, indexAt] = readHandle(handles, 0);
   const [index, end] = readHandle(handles, indexAt);
-  if (handles.subarray(end).some((octet) => octet !== 0)) throw new RangeError('footer');
+  if (handles.subarray(end).some((byte) => byte !== 0)) throw new RangeError('footer');
   const blocks = entriesOf(blockAt(file, index)).map((value) => readHandle(value, 0)[0]);
   const filters = entriesOf(blockAt(file, metaIndex)).map((value) => readHandle(value, 0)[0]);
   let next = 0;
@@ -49,9 +49,9 @@ function checkTable(file: Buffer): void {
   if (next !== footerAt) throw new RangeError(`octets between ${next} and the footer`);
 }
 
-function readHandle(octets: Uint8Array, at: number): [Handle, number] {
-  const [offset, sizeAt] = readVarint(octets, at);
-  const [size, end] = readVarint(octets, sizeAt);
+function readHandle(bytes: Uint8Array, at: number): [Handle, number] {
+  const [offset, sizeAt] = readVarint(bytes, at);
+  const [size, end] = readVarint(bytes, sizeAt);
   return [{ offset, size }, end];
 }
 

@@ -66,8 +66,8 @@ export function blobPuts(body: Uint8Array): Extract<Operation, { type: 'put' }>[
   return puts;
 }
 
-export function pieceKey({ sha256 }: Pick<BlobName, 'sha256'>, piece: number): string {
-  return `${BLOBS}${sha256}/${piece}`;
+export function pieceKey({ sha256 }: Pick<BlobName, 'sha256'>, chunk: number): string {
+  return `${BLOBS}${sha256}/${chunk}`;
 }
 
 /** Keys of all pieces, in order. */
@@ -78,20 +78,20 @@ export function pieceKeys(blob: BlobName): string[] {
 /** The blob that a value needs; null when it needs none, or is none of ours. */
 export function blobOf(value: Uint8Array): BlobName | null {
   if (value[0] !== SHORT || value.length <= SHORT_BYTES) return null;
-  const octets = Buffer.from(value.buffer, value.byteOffset, value.length);
-  const bytes = octets.readUInt32BE(1 + DIGEST_BYTES);
+  const data = Buffer.from(value.buffer, value.byteOffset, value.length);
+  const bytes = data.readUInt32BE(1 + DIGEST_BYTES);
   if (bytes === 0 || bytes > BODY_BYTES_MAX) return null;
-  return { sha256: octets.toString('hex', 1, 1 + DIGEST_BYTES), bytes };
+  return { sha256: data.toString('hex', 1, 1 + DIGEST_BYTES), bytes };
 }
 
 /** The record of an event's value; `body` of its blob, when it needs one. Null when they do not fit together. */
 export function recordOfValue(value: Uint8Array, body: Buffer | null): Buffer | null {
-  const octets = Buffer.from(value.buffer, value.byteOffset, value.length);
-  if (octets[0] === WHOLE) return octets.subarray(1);
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
+  if (bytes[0] === WHOLE) return bytes.subarray(1);
   const blob = blobOf(value);
   if (!blob || !body || digestOf('sha256', body) !== blob.sha256) return null;
   try {
-    const event = decodeRecord(octets.subarray(SHORT_BYTES));
+    const event = decodeRecord(bytes.subarray(SHORT_BYTES));
     const [id, reason, payload] = partsOf(body);
     if (id.toString('utf8') !== event.id) return null;
     const canonical = encodeCanonical({ ...event, reason: reason.toString('utf8'), payload });

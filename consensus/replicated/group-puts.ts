@@ -57,12 +57,12 @@ export class BlobWriter {
 
   async put(blobs: GroupPuts['blobs'], options: CallOptions): Promise<Compare[]> {
     const compares: Compare[] = [];
-    for (const pieces of blobs) {
-      const { key } = pieces.at(-1)!;
+    for (const chunks of blobs) {
+      const { key } = chunks.at(-1)!;
       let modRevision = this.#revisions.get(key);
       if (modRevision === undefined) {
-        for (const piece of pieces) {
-          modRevision = (await this.#quorum.txn({ compare: [], success: [piece] }, options)).revision;
+        for (const chunk of chunks) {
+          modRevision = (await this.#quorum.txn({ compare: [], success: [chunk] }, options)).revision;
         }
         this.#revisions.set(key, modRevision!);
       }

@@ -43,7 +43,7 @@ export async function openHealed(ports: HealingPorts): Promise<LevelStore> {
   await store?.close();
   await finishRebuild(ports.store.folder);
   const healed = await LevelStore.open(ports.store);
-  healed.notices.push(told(problem, fetched));
+  healed.notices.push(repairNotice(problem, fetched));
   return healed;
 }
 
@@ -54,12 +54,12 @@ export async function heal(store: LevelStore, ports: HealingPorts): Promise<stri
   const fetched = await rebuilt(ports, store.db);
   if (fetched === null) return '';
   await store.replaceFiles(() => finishRebuild(ports.store.folder));
-  const notice = told(damage.reason, fetched);
+  const notice = repairNotice(damage.reason, fetched);
   store.notices.push(notice);
   return notice;
 }
 
-function told(problem: string, fetched: number): string {
+function repairNotice(problem: string, fetched: number): string {
   return `${problem}; the log was rebuilt, ${fetched} events came from other gateways`;
 }
 

@@ -8,16 +8,16 @@ import { StreamVersions } from '#consensus/event-group.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
-import { type KeyRing, type Signer, signatureHolds } from '#consensus/signing.ts';
+import { type KeyRing, type Signer, verifySignature } from '#consensus/signing.ts';
 import { VaultSpace } from '#consensus/vault-space.ts';
 import { Applier, type OnStored } from './applier.ts';
-import { takeSegments } from './import-segments.ts';
+import { importSegments } from './import-segments.ts';
 import { Replica } from './replica.ts';
 import { followingEvent, levelReplicaStore } from './replica-store.ts';
 import { REPLICATION_TIMING } from './timing.ts';
 import { VaultMirror } from './vault-mirror.ts';
 
-export interface TakeInPorts {
+export interface ImportPorts {
   readonly local: LevelEventLog;
   readonly clusterId: string;
   /** Of the quorum that is read. */
@@ -30,27 +30,27 @@ export interface TakeInPorts {
 }
 
 /** Records that begin behind the own head. Rejects `log-damaged` on one without signature, and as the records do. */
-export async function takeInRecords(ports: TakeInPorts, records: AsyncIterable<Uint8Array>): Promise<void> {
+export async function importRecords(ports: ImportPorts, records: AsyncIterable<Uint8Array>): Promise<void> {
   const store = levelReplicaStore(ports.local.files);
   const applier = new Applier(store, new StreamVersions(), ports.onStored);
   const { changesKeys } = ports;
-  const verify = (event: StoredEvent): boolean | Promise<boolean> => signatureHolds(event, ports.keys);
+  const verify = (event: StoredEvent): boolean | Promise<boolean> => verifySignature(event, ports.keys);
   const goesOn = (): boolean => true;
-  await takeSegments({ store, applier, follows: followingEvent, changesKeys, verify, goesOn }, records);
+  await importSegments({ store, applier, follows: followingEvent, changesKeys, verify, goesOn }, records);
 }
 
 /**
  * Events of the quorum beyond the own head, and its vault. Rejects with the reason why the own log does not reach the
  * quorum's head afterwards; what could be stored is.
  */
-export async function takeInQuorum(ports: TakeInPorts, quorum: KeyValueQuorum): Promise<void> {
+export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuorum): Promise<void> {
   const { local, clusterId, signer, keys } = ports;
   const [clock, timing] = [SYSTEM_CLOCK, REPLICATION_TIMING];
   const replica = new Replica({
     ...{ ...ports, quorum, clock, timing },
     store: levelReplicaStore(local.files),
     peers: { segments: nobody },
-    verify: (event) => signatureHolds(event, keys),
+    verify: (event) => verifySignature(event, keys),
     follows: followingEvent,
     mayWrite: () => false,
     random: Math.random,

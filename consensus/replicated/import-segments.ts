@@ -22,22 +22,22 @@ export interface SegmentPorts {
 }
 
 /** Rejects `log-damaged` on an event without signature, with the store's LogError, and as the records do. */
-export async function takeSegments(ports: SegmentPorts, records: AsyncIterable<Uint8Array>): Promise<void> {
+export async function importSegments(ports: SegmentPorts, records: AsyncIterable<Uint8Array>): Promise<void> {
   let last: Pick<StoredEvent, 'position' | 'hash'> = ports.store.head;
-  let piece: SealedEvent[] = [];
+  let chunk: SealedEvent[] = [];
   const flush = async (): Promise<void> => {
-    const good = await signedOf(piece, ports.verify);
+    const good = await signedOf(chunk, ports.verify);
     if (good.length > 0) await ports.applier.apply(good);
-    if (good.length < piece.length)
+    if (good.length < chunk.length)
       throw new LogError('log-damaged', 'a gateway gave an event without signature');
-    piece = [];
+    chunk = [];
   };
   for await (const record of records) {
     const sealed = ports.follows(Buffer.from(record), last.position + 1n, last.hash);
     if (!sealed) break;
-    piece.push(sealed);
+    chunk.push(sealed);
     last = sealed.event;
-    if (piece.length >= PIECE_EVENTS || ports.changesKeys(sealed.event)) await flush();
+    if (chunk.length >= PIECE_EVENTS || ports.changesKeys(sealed.event)) await flush();
     if (!ports.goesOn(sealed.event)) break;
   }
   await flush();

@@ -6,7 +6,7 @@
  * and does not hold it: the transaction compared that head, so it can never be done any more.
  */
 import type { AppendQueue, GroupLimits, Waiting } from '../append-queue.ts';
-import type { Judgement } from '../event-group.ts';
+import type { Validation } from '../event-group.ts';
 import { LogError } from '../event-log.ts';
 
 export class PendingAppends {
@@ -52,23 +52,23 @@ export class PendingAppends {
   }
 
   /** Judged at a head of that revision: what was sent at an older one and is not in the log never will be. */
-  judged(judgements: readonly Judgement[], revision: bigint): void {
-    for (const { waiting, appended } of judgements) {
+  judged(validations: readonly Validation[], revision: bigint): void {
+    for (const { waiting, appended } of validations) {
       const sentAt = this.#doubts.get(waiting);
       if (sentAt !== undefined && sentAt !== revision && !appended?.repeated) this.#doubts.delete(waiting);
     }
   }
 
   /** Answers those of them that still wait. */
-  settle(judgements: readonly Judgement[]): void {
+  settle(validations: readonly Validation[]): void {
     const settled = new Set<Waiting>();
-    for (const { waiting, appended, answer } of judgements) {
+    for (const { waiting, appended, answer: response } of validations) {
       if (!this.#waiting.includes(waiting)) continue;
       settled.add(waiting);
       // Found after an unclear answer: it was this very append that has recorded it.
       const isOwn = this.#doubts.delete(waiting) && appended?.repeated;
       if (isOwn) waiting.resolve({ ...appended, repeated: false });
-      else answer();
+      else response();
     }
     this.#waiting = this.#waiting.filter((waiting) => !settled.has(waiting));
   }
@@ -84,8 +84,8 @@ export class PendingAppends {
   }
 
   /** All of them stand in the quorum's log, and nobody here can read them. */
-  leaveUnresolved(why: string): void {
-    for (const waiting of this.#waiting) waiting.reject(unresolved(why));
+  leaveUnresolved(reason: string): void {
+    for (const waiting of this.#waiting) waiting.reject(unresolved(reason));
     this.trust(this.#waiting);
     this.#waiting = [];
   }
@@ -97,6 +97,6 @@ export class PendingAppends {
   }
 }
 
-function unresolved(why: string): LogError {
-  return new LogError('unresolved', `${why}; ask again with the same ids`);
+function unresolved(reason: string): LogError {
+  return new LogError('unresolved', `${reason}; ask again with the same ids`);
 }

@@ -78,7 +78,7 @@ export class QuorumEvents {
     const range = { key: pieceKey(blob, 0), end: keyAfter(pieceKey(blob, 9)) };
     const { values } = await this.#quorum.range(range, { timeoutMs: this.#timeoutMs });
     const keys = new Set(pieceKeys(blob));
-    const body = Buffer.concat(values.filter(({ key }) => keys.has(key)).map((piece) => piece.value));
+    const body = Buffer.concat(values.filter(({ key }) => keys.has(key)).map((chunk) => chunk.value));
     return recordOfValue(value, body);
   }
 }

@@ -15,7 +15,7 @@ import { type Head, LogError, type Position, type StoredEvent } from '../event-l
 import { type KeyValueQuorum, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
 import type { PeerLog } from '../peer-log.ts';
 import type { Applier } from './applier.ts';
-import { signedOf, takeSegments } from './import-segments.ts';
+import { importSegments, signedOf } from './import-segments.ts';
 import type { FoundEvent, QuorumEvents } from './quorum-events.ts';
 import { EVENTS, FLOOR, HEAD, positionOf, TAIL_RANGE } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
@@ -199,7 +199,7 @@ export class QuorumTail {
     const next = own.position + 1n;
     const goesOn = ({ position }: StoredEvent): boolean => !this.#closed && position < head.position;
     try {
-      await takeSegments({ store, applier, follows, changesKeys, verify, goesOn }, peers.segments(next));
+      await importSegments({ store, applier, follows, changesKeys, verify, goesOn }, peers.segments(next));
     } catch (error) {
       if (error instanceof LogError && error.code !== 'log-damaged') throw error;
     }

@@ -169,8 +169,8 @@ export class QuorumView {
     this.#altered = what;
   }
 
-  #fence(why: string): void {
-    this.#fenced = why;
+  #fence(reason: string): void {
+    this.#fenced = reason;
     this.#head = null; // Nothing of that history is to be followed.
   }
 

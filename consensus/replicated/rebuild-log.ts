@@ -67,15 +67,15 @@ export async function rebuildLog({ store: given, local, source, goal }: RebuildO
 export async function finishRebuild(folder: string): Promise<void> {
   const rebuilt = join(folder, 'rebuilt');
   const damaged = join(folder, 'damaged-log');
-  if (await isThere(join(rebuilt, 'complete'))) {
-    if (await isThere(join(rebuilt, 'log'))) {
-      if (await isThere(join(folder, 'log'))) {
+  if (await exists(join(rebuilt, 'complete'))) {
+    if (await exists(join(rebuilt, 'log'))) {
+      if (await exists(join(folder, 'log'))) {
         await rm(damaged, { recursive: true, force: true });
         await rename(join(folder, 'log'), damaged);
       }
       await rename(join(rebuilt, 'log'), join(folder, 'log'));
     }
-    if (await isThere(join(rebuilt, 'head'))) await rename(join(rebuilt, 'head'), join(folder, 'head'));
+    if (await exists(join(rebuilt, 'head'))) await rename(join(rebuilt, 'head'), join(folder, 'head'));
     await syncFolder(folder);
   }
   await rm(rebuilt, { recursive: true, force: true });
@@ -101,17 +101,17 @@ async function fetchEvents(
   onePiece: boolean,
 ): Promise<number> {
   let fetched = 0;
-  let piece: Buffer[] = [];
+  let chunk: Buffer[] = [];
   for await (const record of source.segments(store.state.position + 1n)) {
-    piece.push(Buffer.from(record));
-    const isLast = store.state.position + BigInt(piece.length) >= goal.position;
-    if (piece.length < PIECE_EVENTS && !isLast) continue;
-    const added = await add(store, piece);
+    chunk.push(Buffer.from(record));
+    const isLast = store.state.position + BigInt(chunk.length) >= goal.position;
+    if (chunk.length < PIECE_EVENTS && !isLast) continue;
+    const added = await add(store, chunk);
     fetched += added;
-    if (added < piece.length || isLast || onePiece) return fetched;
-    piece = [];
+    if (added < chunk.length || isLast || onePiece) return fetched;
+    chunk = [];
   }
-  return fetched + (await add(store, piece));
+  return fetched + (await add(store, chunk));
 }
 
 /** Writes the records that follow, each checked; how many there were. */
@@ -132,9 +132,9 @@ async function add(store: LevelStore, records: readonly Buffer[]): Promise<numbe
 
 /** Entries beside the events that are whole; for the vault the quorum then says what is missing, and what was erased. */
 async function copySide(store: LevelStore, local: LevelDatabase, space: SideSpace): Promise<void> {
-  const pieces = local.everything(sideRange(space), SIDE_ENTRIES);
+  const chunks = local.everything(sideRange(space), SIDE_ENTRIES);
   for (;;) {
-    const next = await readable(() => pieces.next(), { done: true as const, value: undefined });
+    const next = await readable(() => chunks.next(), { done: true as const, value: undefined });
     if (next.done) return;
     const side: SideChange[] = [];
     for (const [key, stored] of next.value) {
@@ -155,7 +155,7 @@ async function readable<T>(read: () => Promise<T>, otherwise: T): Promise<T> {
   }
 }
 
-async function isThere(path: string): Promise<boolean> {
+async function exists(path: string): Promise<boolean> {
   try {
     await stat(path);
     return true;

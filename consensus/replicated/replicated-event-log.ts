@@ -20,7 +20,7 @@ import type { KeyValueQuorum } from '../key-value-quorum.ts';
 import { LevelLog, type LevelLogOptions, type LevelLogParts } from '../level-log.ts';
 import type { PeerLog } from '../peer-log.ts';
 import type { ScrubReport } from '../scrub.ts';
-import { signatureHolds } from '../signing.ts';
+import { verifySignature } from '../signing.ts';
 import { VaultSpace } from '../vault-space.ts';
 import { AckWriter } from './ack-writer.ts';
 import { type HealingPorts, heal, openHealed } from './healing.ts';
@@ -91,7 +91,7 @@ export class ReplicatedEventLog extends LevelLog {
       peers: options.peers,
       store: levelReplicaStore(store),
       generation: Math.max(options.generation ?? 1, store.state.generation),
-      verify: (event) => signatureHolds(event, keys),
+      verify: (event) => verifySignature(event, keys),
       follows: followingEvent,
       mayWrite: (position) => keys(signer.node, position) !== null,
       changesKeys: options.changesKeys ?? (() => false),
@@ -163,8 +163,8 @@ export class ReplicatedEventLog extends LevelLog {
   override async scrub(options: { unhurried: boolean }): Promise<ScrubReport> {
     const report = await super.scrub(options);
     if (!report.damage) return report;
-    const mended = await this.#heal();
-    return mended === '' ? report : { ...(await super.scrub(options)), mended };
+    const repaired = await this.#heal();
+    return repaired === '' ? report : { ...(await super.scrub(options)), mended: repaired };
   }
 
   /** Answers what waits, ends subscriptions, closes the files; the quorum is its owner's to close. */
@@ -181,11 +181,11 @@ export class ReplicatedEventLog extends LevelLog {
 
   /** Damage that a read has found is healed without waiting for the scrub. */
   #watchDamage(): void {
-    const look = (): void => {
+    const check = (): void => {
       if (this.store.damage) void this.#heal();
-      this.#cancelHeal = this.#clock.after(HEAL_MS, look);
+      this.#cancelHeal = this.#clock.after(HEAL_MS, check);
     };
-    this.#cancelHeal = this.#clock.after(HEAL_MS, look);
+    this.#cancelHeal = this.#clock.after(HEAL_MS, check);
   }
 
   async #heal(): Promise<string> {
@@ -201,6 +201,8 @@ export class ReplicatedEventLog extends LevelLog {
     const pair = this.#pair;
     const alone =
       pair && !pair.isTogether ? `the standby is away; ${pair.alone} events stand on this gateway only` : '';
-    return [this.#replica.tamper.told, this.#mirror.refused, alone].filter((text) => text !== '').join('; ');
+    return [this.#replica.tamper.warning, this.#mirror.refused, alone]
+      .filter((text) => text !== '')
+      .join('; ');
   }
 }

@@ -12,7 +12,7 @@
  */
 import { AppendQueue, type GroupLimits, type Waiting } from '../append-queue.ts';
 import type { LogClock } from '../checkpoints.ts';
-import { type Judgement, judgeGroup, type SealedEvent, type StreamVersions } from '../event-group.ts';
+import { type SealedEvent, type StreamVersions, type Validation, validateGroup } from '../event-group.ts';
 import {
   type Appended,
   BATCH_EVENTS_MAX,
@@ -66,7 +66,7 @@ export interface SequencerPorts {
 interface Attempt {
   readonly head: QuorumHead;
   readonly sealed: readonly SealedEvent[];
-  readonly judgements: readonly Judgement[];
+  readonly judgements: readonly Validation[];
 }
 
 export class ReplicatedSequencer {
@@ -88,9 +88,10 @@ export class ReplicatedSequencer {
   append(batch: readonly Draft[], expect: Expect, signal?: AbortSignal): Promise<Appended> {
     const { view, timing } = this.#ports;
     if (view.fenced !== '') return Promise.reject(new LogError('fenced', view.fenced));
-    if (view.troubledMs >= timing.patienceMs) return Promise.reject(new LogError('no-quorum', view.problem));
+    if (view.troubledMs >= timing.appendTimeoutMs)
+      return Promise.reject(new LogError('no-quorum', view.problem));
     return this.#queue.add({ batch, expect, signal }, (waiting) => {
-      this.#pending.giveUntil(waiting, this.#ports.clock.elapsedMs() + timing.patienceMs);
+      this.#pending.giveUntil(waiting, this.#ports.clock.elapsedMs() + timing.appendTimeoutMs);
       this.#running ??= this.#run();
     });
   }
@@ -127,7 +128,7 @@ export class ReplicatedSequencer {
     const attempt = await this.#judge();
     if (!attempt) return this.#catchUp();
     this.#pending.judged(attempt.judgements, attempt.head.revision);
-    this.#pending.settle(attempt.judgements.filter((judgement) => judgement.lasting));
+    this.#pending.settle(attempt.judgements.filter((validation) => validation.lasting));
     if (attempt.sealed.length > 0) await this.#send(attempt);
     else if (!this.#pending.isEmpty) await this.#confirm(attempt);
     this.#failures = 0;
@@ -142,7 +143,7 @@ export class ReplicatedSequencer {
       const { position, hash } = store.head;
       if (!this.#ports.mayWrite(position + 1n)) throw new LogError('fenced', REMOVED);
       const base = { position, hash, generation: view.generation };
-      const judged = await judgeGroup(this.#upToNewKeys(), base, { facts: store, versions, signer });
+      const judged = await validateGroup(this.#upToNewKeys(), base, { facts: store, versions, signer });
       return { head, ...judged };
     });
   }
@@ -161,10 +162,10 @@ export class ReplicatedSequencer {
   }
 
   /** Refusals by a version that the own log has not seen yet, perhaps: they stand when the head still does. */
-  async #confirm({ head, judgements }: Attempt): Promise<void> {
+  async #confirm({ head, judgements: validations }: Attempt): Promise<void> {
     const { view } = this.#ports;
     if ((await view.look()) === null) throw new QuorumError('unavailable', view.problem);
-    if (view.head?.revision === head.revision) this.#pending.settle(judgements);
+    if (view.head?.revision === head.revision) this.#pending.settle(validations);
     else await this.#catchUp();
   }
 
@@ -176,10 +177,10 @@ export class ReplicatedSequencer {
     const { position } = attempt.head;
     const missed = { key: eventKey(position + 1n), end: eventKey(position + 1n + BigInt(FETCH_EVENTS)) };
     const startedMs = clock.elapsedMs();
-    let answer: TxnResult;
+    let response: TxnResult;
     this.#sent = attempt.sealed;
     try {
-      answer = await this.#ports.quorum.txn(
+      response = await this.#ports.quorum.txn(
         {
           compare: [
             { key: HEAD, modRevision: attempt.head.revision },
@@ -202,11 +203,11 @@ export class ReplicatedSequencer {
     }
     view.noteContact();
     turns.noteRoundTrip(clock.elapsedMs() - startedMs);
-    if (answer.succeeded) await this.#recorded(attempt, answer.revision);
-    else await this.#outrun(attempt, answer);
+    if (response.succeeded) await this.#recorded(attempt, response.revision);
+    else await this.#outrun(attempt, response);
   }
 
-  async #recorded({ sealed, judgements }: Attempt, revision: bigint): Promise<void> {
+  async #recorded({ sealed, judgements: validations }: Attempt, revision: bigint): Promise<void> {
     const { view, applier, tamper, turns, clock } = this.#ports;
     const { position, hash, generation } = sealed.at(-1)!.event;
     view.noteOwnHead({ position, hash, generation, revision });
@@ -219,7 +220,7 @@ export class ReplicatedSequencer {
       this.#pending.leaveUnresolved(`recorded by the quorum, but not here: ${error.message}`);
       return;
     }
-    this.#pending.settle(judgements);
+    this.#pending.settle(validations);
     const pauseMs = turns.pauseMs(clock.elapsedMs());
     if (pauseMs > 0) await this.#pause(pauseMs);
   }

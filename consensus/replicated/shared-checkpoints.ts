@@ -9,8 +9,8 @@ import {
   decodeSignedHead,
   encodeSignedHead,
   type SignedHead,
-  signedHeadHolds,
   signHead,
+  verifySignedHead,
 } from '../signed-head.ts';
 import type { KeyRing, Signer } from '../signing.ts';
 import { checkpointKey } from './quorum-keys.ts';
@@ -42,7 +42,7 @@ export function decodeCheckpoint(
   for (const encoded of Array.isArray(lines) ? lines : []) {
     const signed = typeof encoded === 'string' ? decodeSignedHead(Buffer.from(encoded)) : null;
     const fits = signed?.position === position && signed.clusterId === clusterId;
-    if (fits && signed.purpose === 'checkpoint' && signedHeadHolds(signed, keys))
+    if (fits && signed.purpose === 'checkpoint' && verifySignedHead(signed, keys))
       heads.set(signed.node, signed);
   }
   return heads;

@@ -30,15 +30,15 @@ export class TamperWatch {
   readonly #suspects = new Map<Position, KeyValue | null>();
   #running: Promise<void> | null = null;
   #closed = false;
-  #told = '';
+  #warning = '';
 
   constructor(ports: TamperPorts) {
     this.#ports = ports;
   }
 
   /** What was found, for operators; stays until the process ends. Empty when nothing was. */
-  get told(): string {
-    return this.#told;
+  get warning(): string {
+    return this.#warning;
   }
 
   /** The value of that revision is the event that was stored here. */
@@ -88,14 +88,14 @@ export class TamperWatch {
     let next = (view.floor?.position ?? store.head.position) + 1n;
     for (let more = true; more && next <= store.head.position; ) {
       const request = { key: eventKey(next), end, limit: SWEEP_KEYS, keysOnly: true };
-      const answer = await quorum.range(request, { timeoutMs });
-      for (const { key } of answer.values) {
+      const response = await quorum.range(request, { timeoutMs });
+      for (const { key } of response.values) {
         const position = positionOf(key, EVENTS);
         if (position === null) continue;
         for (; next < position; next += 1n) this.suspect(next, null);
         next = position + 1n;
       }
-      more = answer.more;
+      more = response.more;
     }
     for (; next < positionOf(end, EVENTS)!; next += 1n) this.suspect(next, null);
   }
@@ -136,7 +136,7 @@ export class TamperWatch {
   }
 
   #tell(position: Position, what: string, since = ''): void {
-    this.#told = `event ${position} was ${what} in the quorum by someone else than its gateways${since}`;
+    this.#warning = `event ${position} was ${what} in the quorum by someone else than its gateways${since}`;
   }
 
   async #mend(own: StoredEvent, revision: bigint): Promise<void> {
@@ -144,7 +144,7 @@ export class TamperWatch {
     const { events, blobs } = putsOf([{ event: own, record: recordOfEvent(own) }]);
     await new BlobWriter(quorum).put(blobs, { timeoutMs });
     const compare = [{ key: eventKey(own.position), modRevision: revision }];
-    const { succeeded, revision: mended } = await quorum.txn({ compare, success: events }, { timeoutMs });
-    if (succeeded) this.know(own.position, mended);
+    const { succeeded, revision: repaired } = await quorum.txn({ compare, success: events }, { timeoutMs });
+    if (succeeded) this.know(own.position, repaired);
   }
 }

@@ -7,7 +7,7 @@ export interface ReplicationTiming {
   /** One transaction. An election takes 1 to 2.5 s. */
   readonly txnTimeoutMs: number;
   /** How long an append is tried again before its caller is told that it came to nothing. */
-  readonly patienceMs: number;
+  readonly appendTimeoutMs: number;
   readonly backoffMsMin: number;
   readonly backoffMsMax: number;
   /** Between two acknowledgements of what is on the own disk. */
@@ -20,7 +20,7 @@ export const REPLICATION_TIMING: ReplicationTiming = {
   pollMs: 2000,
   lookTimeoutMs: 3000,
   txnTimeoutMs: 5000,
-  patienceMs: 10_000,
+  appendTimeoutMs: 10_000,
   backoffMsMin: 20,
   backoffMsMax: 500,
   ackMs: 5000,

@@ -72,11 +72,11 @@ export interface TrimReport {
 }
 
 export async function trimLog(options: TrimOptions): Promise<TrimReport> {
-  const look = await lookAt(options);
-  if (!look) return { floor: 0n, removed: 0, heldBy: 'head or floor cannot be read' };
-  const { floor, next, heldBy } = look;
+  const check = await lookAt(options);
+  if (!check) return { floor: 0n, removed: 0, heldBy: 'head or floor cannot be read' };
+  const { floor, next, heldBy } = check;
   const rises = next.position > floor.position;
-  if (rises && !(await raise(look.floorValue, next, options))) {
+  if (rises && !(await raise(check.floorValue, next, options))) {
     return { floor: floor.position, removed: 0, heldBy: 'another gateway trims' };
   }
   const { position: lowest } = rises ? next : floor;
@@ -89,9 +89,9 @@ export async function trimLog(options: TrimOptions): Promise<TrimReport> {
 
 /** What the quorum holds, and why not less; null when it cannot be read. Changes nothing. */
 export async function trimState(rules: TrimRules): Promise<TrimState | null> {
-  const look = await lookAt(rules);
-  if (!look) return null;
-  return { head: look.head.position, floor: look.floor.position, heldBy: look.heldBy };
+  const check = await lookAt(rules);
+  if (!check) return null;
+  return { head: check.head.position, floor: check.floor.position, heldBy: check.heldBy };
 }
 
 interface Look {

@@ -9,7 +9,7 @@
  */
 import { vaultKey } from '../level-keys.ts';
 import { sideEntry, storedCheck } from '../side-entry.ts';
-import { type KeyRing, messageSignatureHolds, type Signer } from '../signing.ts';
+import { type KeyRing, type Signer, verifyMessageSignature } from '../signing.ts';
 
 export const VAULT = 'vault/';
 const ENTRY = `${VAULT}v/`;
@@ -58,15 +58,15 @@ export function signedEntry(key: string, value: Uint8Array, { clusterId, signer 
 
 /** The value of a signed entry; null when it is none, or not signed by a gateway of this cluster. */
 export function valueOfEntry(key: string, stored: Uint8Array, context: VaultContext): Buffer | null {
-  const octets = Buffer.from(stored);
-  if (octets[0] !== FORMAT || octets.length < 5) return null;
-  const nodeEnd = 5 + octets.readUInt32BE(1);
+  const bytes = Buffer.from(stored);
+  if (bytes[0] !== FORMAT || bytes.length < 5) return null;
+  const nodeEnd = 5 + bytes.readUInt32BE(1);
   const valueAt = nodeEnd + SIGNATURE_BYTES;
-  if (valueAt > octets.length) return null;
-  const node = octets.toString('utf8', 5, nodeEnd);
-  const value = octets.subarray(valueAt);
+  if (valueAt > bytes.length) return null;
+  const node = bytes.toString('utf8', 5, nodeEnd);
+  const value = bytes.subarray(valueAt);
   const message = messageOf({ clusterId: context.clusterId, node, key, value });
-  const holds = messageSignatureHolds(node, message, octets.subarray(nodeEnd, valueAt), context.keys);
+  const holds = verifyMessageSignature(node, message, bytes.subarray(nodeEnd, valueAt), context.keys);
   return holds ? value : null;
 }
 

@@ -186,8 +186,8 @@ export class VaultMirror {
   /** Gathered first: what is removed under an open iterator stays in LevelDB's files. */
   async #ownNames(isWanted: (name: string, check: string) => boolean): Promise<string[]> {
     const names: string[] = [];
-    for await (const piece of this.#ports.store.db.everything(sideRange('vault'), PAGE_KEYS)) {
-      for (const [key, stored] of piece) {
+    for await (const chunk of this.#ports.store.db.everything(sideRange('vault'), PAGE_KEYS)) {
+      for (const [key, stored] of chunk) {
         const name = key.toString('utf8', 1);
         if (isWanted(name, storedCheck(stored).toString('hex'))) names.push(name);
       }

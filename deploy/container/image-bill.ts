@@ -1,7 +1,7 @@
 /** The bill of materials of the image: the parts of Sealgate, the packages of Debian, and an etcd of one's own. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { judgeVersion, readEtcdVersion, writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { checkVersion, readEtcdVersion, writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { billText, type Component, installedBill, withDebianPackages } from '../debian/bill-of-materials.ts';
 import { sha256Of } from '../debian/provenance.ts';
 import { ROOT, runTool } from '../debian/run-tool.ts';
@@ -12,7 +12,7 @@ const STATUS = 'var/lib/dpkg/status';
 export function ownEtcd(program: string): Component {
   const found = readEtcdVersion(runTool(ROOT, program, '--version'));
   if (!found) throw new Error(`${program} does not tell a version of etcd`);
-  const verdict = judgeVersion(found);
+  const verdict = checkVersion(found);
   if (verdict.verdict === 'refused') throw new Error(verdict.reason);
   if (verdict.verdict === 'warned') console.error(verdict.reason);
   const version = writeEtcdVersion(found);

@@ -56,10 +56,10 @@ function addHealthCheck(layout: string): string {
   function change<T>(descriptor: Descriptor, edit: (content: T) => void): void {
     const content = JSON.parse(readFileSync(fileOf(descriptor.digest), 'utf8')) as T;
     edit(content);
-    const octets = Buffer.from(JSON.stringify(content));
-    descriptor.digest = `sha256:${createHash('sha256').update(octets).digest('hex')}`;
-    descriptor.size = octets.length;
-    writeFileSync(fileOf(descriptor.digest), octets);
+    const bytes = Buffer.from(JSON.stringify(content));
+    descriptor.digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+    descriptor.size = bytes.length;
+    writeFileSync(fileOf(descriptor.digest), bytes);
   }
   const indexFile = join(layout, 'index.json');
   const index = JSON.parse(readFileSync(indexFile, 'utf8')) as { manifests: [Descriptor] };

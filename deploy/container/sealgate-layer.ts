@@ -4,7 +4,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { ROOT, runTool } from '../debian/run-tool.ts';
-import { putFile, straighten } from '../debian/tree.ts';
+import { normaliseTree, putFile } from '../debian/tree.ts';
 
 const HERE = import.meta.dirname;
 const PROGRAM = 'usr/lib/sealgate';
@@ -49,7 +49,7 @@ export async function fillSealgateTree(
 
 /** Order, owner, modes and time do not depend on this machine. */
 export function packTree(tree: string, file: string, seconds: number): void {
-  straighten(tree, seconds);
+  normaliseTree(tree, seconds);
   runTool(
     tree,
     'tar',

@@ -20,13 +20,13 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { BILL_PATH } from './bill-of-materials.ts';
 import { putControl } from './control.ts';
-import { putCommandPapers, putPapers } from './documentation.ts';
+import { putCommandDocumentation, putDocumentation } from './documentation.ts';
 import { putNpmPackages } from './npm-packages.ts';
 import { builtCheckout, builtCopy, putProgram } from './program.ts';
 import { type Build, putProvenance, statementFileOf, statementOf, toolVersions } from './provenance.ts';
 import { ROOT } from './run-tool.ts';
 import { type Source, sourceOf } from './source.ts';
-import { putFile, straighten } from './tree.ts';
+import { normaliseTree, putFile } from './tree.ts';
 import { type SystemFile, systemFiles } from './units/system-files.ts';
 
 export interface PackageOptions {
@@ -94,7 +94,7 @@ export function buildPackage(options: PackageOptions): string {
     const sources =
       options.quick && !isEarlier ? builtCheckout() : builtCopy(source, isEarlier, join(scratch, 'sources'));
     fill(tree, sources, source, isEarlier);
-    straighten(tree, source.seconds);
+    normaliseTree(tree, source.seconds);
     const packed = join(scratch, 'package.deb');
     execFileSync(
       'dpkg-deb',
@@ -121,8 +121,8 @@ function fill(tree: string, sources: string, source: Source, isEarlier: boolean)
   const text = (name: string): string => readFileSync(join(own, name), 'utf8');
   putProgram(sources, program, source.version, isEarlier);
   putNpmPackages(sources, program);
-  putPapers(tree, sources, source);
-  if (!isEarlier) putCommandPapers(tree, source);
+  putDocumentation(tree, sources, source);
+  if (!isEarlier) putCommandDocumentation(tree, source);
   const oneService = (): SystemFile[] => [
     { path: 'usr/lib/systemd/system/sealgate.service', text: text('sealgate.service'), mode: 0o644 },
   ];

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Part } from './bill-of-materials.ts';
-import { innerParts } from './embedded-components.ts';
+import { embeddedComponents } from './embedded-components.ts';
 import { licenceTextOf } from './licences.ts';
 import { type Lockfile, lockfileOf, nameAt, neededBy } from './lockfile.ts';
 
@@ -42,7 +42,7 @@ function bundledIntoPage(program: string, lockfile: Lockfile): string[] {
 }
 
 /** `direct`: the `ref` of those that Sealgate itself needs or has inside. `sources` has the lockfile and all that it installs. */
-export function partsOf(program: string, sources: string): { parts: Part[]; direct: string[] } {
+export function componentsOf(program: string, sources: string): { parts: Part[]; direct: string[] } {
   const lockfile = lockfileOf(sources);
   const parts = new Map<string, Part>();
   const refOf = (folder: string): string => {
@@ -67,7 +67,7 @@ export function partsOf(program: string, sources: string): { parts: Part[]; dire
   };
   for (const folder of packageFolders(program)) {
     if (!lockfile[folder]) throw new Error(`${folder} is not in the lockfile`);
-    const inside = innerParts(program, folder, nameAt(folder));
+    const inside = embeddedComponents(program, folder, nameAt(folder));
     add(program, folder, folder, [
       ...neededBy(lockfile, folder, program).map(refOf),
       ...inside.map(({ ref }) => ref),

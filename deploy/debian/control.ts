@@ -23,7 +23,7 @@ function librariesFor(tree: string): string {
   const binaries = globSync('usr/lib/sealgate/node_modules/{node-linux-*/bin/node,**/*.node}', { cwd: tree });
   mkdirSync(join(tree, 'DEBIAN'), { recursive: true });
   putFile(tree, '../debian/control', 'Source: sealgate\n\nPackage: sealgate\nArchitecture: any\n');
-  const said = runTool(
+  const output = runTool(
     join(tree, '..'),
     'dpkg-shlibdeps',
     '-O',
@@ -31,7 +31,7 @@ function librariesFor(tree: string): string {
     ...binaries.map((b) => join(tree, b)),
   );
   rmSync(join(tree, '../debian'), { recursive: true });
-  return said.trim().replace('shlibs:Depends=', '');
+  return output.trim().replace('shlibs:Depends=', '');
 }
 
 /** Comes last: it describes all that is in the tree. */

@@ -4,7 +4,7 @@ import { join, posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { BILL_PATH, billOfMaterials, billText } from './bill-of-materials.ts';
 import { bashCompletion, fishCompletion, zshCompletion } from './completion.ts';
-import { partsOf } from './components.ts';
+import { componentsOf } from './components.ts';
 import { checkLicences, copyrightText } from './licences.ts';
 import { manualPage } from './manual-page.ts';
 import type { Source } from './source.ts';
@@ -39,8 +39,8 @@ const PAPERS = 'usr/share/doc/sealgate';
 
 const packed = (text: string): Buffer => gzipSync(text, { level: 9 });
 
-export function putPapers(tree: string, sources: string, source: Source): void {
-  const { parts, direct } = partsOf(join(tree, 'usr/lib/sealgate'), sources);
+export function putDocumentation(tree: string, sources: string, source: Source): void {
+  const { parts, direct } = componentsOf(join(tree, 'usr/lib/sealgate'), sources);
   checkLicences(parts);
   putFile(tree, BILL_PATH, billText(billOfMaterials(parts, direct, source)));
   putFile(tree, join(PAPERS, 'copyright'), copyrightText(parts));
@@ -61,7 +61,7 @@ export function putPapers(tree: string, sources: string, source: Source): void {
 }
 
 /** They describe the commands of this checkout, so the package of an earlier program has none. */
-export function putCommandPapers(tree: string, source: Source): void {
+export function putCommandDocumentation(tree: string, source: Source): void {
   putFile(tree, 'usr/share/man/man1/sealgate.1.gz', packed(manualPage(source)));
   putFile(tree, 'usr/share/bash-completion/completions/sealgate', bashCompletion());
   putFile(tree, 'usr/share/zsh/vendor-completions/_sealgate', zshCompletion());

@@ -56,8 +56,8 @@ function inner(name: string, version: string, licence: string, path: string, tex
 
 function inNode(program: string, folder: string): Part[] {
   const path = `${folder}/bin/node`;
-  const said = runTool(program, join(program, path), '--print', 'JSON.stringify(process.versions)');
-  const { node, ...libraries } = JSON.parse(said) as Record<string, string>;
+  const output = runTool(program, join(program, path), '--print', 'JSON.stringify(process.versions)');
+  const { node, ...libraries } = JSON.parse(output) as Record<string, string>;
   const text = `Compiled into Node.js. Their notices are part of the text of node-linux-${process.arch} in this file.`;
   return [
     {
@@ -119,7 +119,7 @@ const KNOWN: Readonly<Record<string, (program: string, folder: string) => Part[]
 };
 
 /** Of the npm package `name` in `folder`. Throws when it has a binary of which nothing is known here. */
-export function innerParts(program: string, folder: string, name: string): Part[] {
+export function embeddedComponents(program: string, folder: string, name: string): Part[] {
   if (Object.hasOwn(KNOWN, name)) return KNOWN[name]!(program, folder);
   const [binary] = globSync('**/*.{node,wasm,so}', {
     cwd: join(program, folder),

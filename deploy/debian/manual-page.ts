@@ -22,10 +22,10 @@ const usageOf = (usage: string): string =>
   usage
     .replace(/\s+/g, ' ')
     .split(/([A-Z][A-Z0-9_]*|[a-z-][a-z0-9.-]*)/)
-    .map((piece, index) =>
+    .map((chunk, index) =>
       index % 2 === 0
-        ? escaped(piece).replace(/[|,]/g, '$&\\:')
-        : `\\f${/^[A-Z]/.test(piece) ? 'I' : 'B'}${escaped(piece)}\\fR`,
+        ? escaped(chunk).replace(/[|,]/g, '$&\\:')
+        : `\\f${/^[A-Z]/.test(chunk) ? 'I' : 'B'}${escaped(chunk)}\\fR`,
     )
     .join('');
 

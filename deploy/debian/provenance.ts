@@ -27,8 +27,8 @@ export const statementFileOf = (file: string): string => `${file}.intoto.json`;
 
 /** The first line that each says to `--version`, and the Node that runs the build. */
 export function toolVersions(...programs: string[]): Record<string, string> {
-  const said = programs.map((name) => [name, runTool(ROOT, name, '--version').trim().split('\n')[0]!]);
-  return { node: process.versions.node, ...Object.fromEntries(said) };
+  const output = programs.map((name) => [name, runTool(ROOT, name, '--version').trim().split('\n')[0]!]);
+  return { node: process.versions.node, ...Object.fromEntries(output) };
 }
 
 const described = (file: string) => ({ name: basename(file), digest: { sha256: sha256Of(file) } });

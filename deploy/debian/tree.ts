@@ -18,9 +18,9 @@ export function filesOf(folder: string): string[] {
 }
 
 /** Modes as Debian has them, whatever the umask here is; and one time for all, since `dpkg-deb` only lowers later ones. */
-export function straighten(path: string, seconds: number): void {
+export function normaliseTree(path: string, seconds: number): void {
   const found = lstatSync(path);
   if (!found.isSymbolicLink()) chmodSync(path, found.isDirectory() || found.mode & 0o100 ? 0o755 : 0o644);
-  if (found.isDirectory()) for (const name of readdirSync(path)) straighten(join(path, name), seconds);
+  if (found.isDirectory()) for (const name of readdirSync(path)) normaliseTree(join(path, name), seconds);
   lutimesSync(path, seconds, seconds);
 }

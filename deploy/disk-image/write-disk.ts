@@ -47,10 +47,10 @@ function runOwn(disk: Disk, program: string, words: readonly string[]): void {
   ]);
 }
 
-function writeAt({ file }: Disk, position: number, octets: Uint8Array): void {
+function writeAt({ file }: Disk, position: number, bytes: Uint8Array): void {
   const descriptor = openSync(file, 'r+');
   try {
-    if (writeSync(descriptor, octets, 0, octets.length, position) < octets.length)
+    if (writeSync(descriptor, bytes, 0, bytes.length, position) < bytes.length)
       throw new Error(`${file}: the disk is full`);
   } finally {
     closeSync(descriptor);
@@ -73,15 +73,15 @@ function partition(disk: Disk): void {
 
 /** What grub-bios-setup does, which wants a mounted disk: each stage is told the sector of the next. */
 function putBiosLoader(disk: Disk): void {
-  const [modules, made] = [join(disk.tree, 'usr/lib/grub/i386-pc'), join(disk.scratch, 'core.img')];
+  const [modules, created] = [join(disk.tree, 'usr/lib/grub/i386-pc'), join(disk.scratch, 'core.img')];
   const words = [
     '--format=i386-pc',
     `--directory=${modules}`,
     '--prefix=(,gpt3)/boot/grub',
-    `--output=${made}`,
+    `--output=${created}`,
   ];
   runOwn(disk, 'usr/bin/grub-mkimage', [...words, 'biosdisk', 'part_gpt', 'ext2']);
-  const [boot, core] = [readFileSync(join(modules, 'boot.img')), readFileSync(made)];
+  const [boot, core] = [readFileSync(join(modules, 'boot.img')), readFileSync(created)];
   boot.writeBigUInt64LE(BigInt(sectors(BIOS.startMib)), GRUB.coreSectorAt);
   boot.fill(NO_OPERATION, GRUB.driveCheckAt, GRUB.driveCheckAt + 2);
   core.writeBigUInt64LE(BigInt(sectors(BIOS.startMib) + 1), GRUB.restSectorAt);

@@ -133,12 +133,12 @@ export function evolveRenewal<State extends RenewalState>(state: State, event: R
 }
 
 /** A generation has CAs of its own for its engine; gateways go on to know each other, each step is taken anew. */
-export function inNewGeneration<State extends RenewalState>(state: State, begun: NodeAuthorities): State {
+export function inNewGeneration<State extends RenewalState>(state: State, started: NodeAuthorities): State {
   const { renewal, authorities } = state;
   const { gateway } = renewal?.other ?? {};
   return {
     ...state,
-    authorities: { ...begun, gateway: authorities.gateway },
+    authorities: { ...started, gateway: authorities.gateway },
     renewal: renewal && gateway ? { step: renewal.step, other: { gateway }, taken: [] } : null,
   };
 }

@@ -105,9 +105,9 @@ function decide(command: ClusterCommand, cluster: Cluster): Decision<ClusterEven
     case 'RemoveMember':
       return remove(command, cluster);
     case 'CompleteDeparture': {
-      const { node, begun, at } = command;
+      const { node, begun: started, at } = command;
       const { departure } = cluster;
-      if (!isUnderWay(departure, node, begun) || departure.aim !== 'out') return accept();
+      if (!isUnderWay(departure, node, started) || departure.aim !== 'out') return accept();
       return remove({ type: 'RemoveMember', node, toPair: departure.toPair, at }, cluster);
     }
     case 'BeginDeparture':

@@ -99,9 +99,9 @@ function begin(
 export function isUnderWay(
   departure: Departure | null,
   node: string,
-  begun: Instant,
+  started: Instant,
 ): departure is Departure {
-  return departure?.node === node && departure.at === begun && departure.givenUp === '';
+  return departure?.node === node && departure.at === started && departure.givenUp === '';
 }
 
 export function evolveDeparture(departure: Departure | null, event: DepartureEvent): Departure | null {

@@ -18,7 +18,7 @@ export type UpgradeStep = (typeof UPGRADE_STEPS)[number];
  * `hand-over`: it gives its mails to the others. `pause`: it accepts none, and keeps those that wait. `none`: it is drained already,
  * or no other gateway accepts mail.
  */
-export type DrainWay = 'hand-over' | 'pause' | 'none';
+export type DrainMode = 'hand-over' | 'pause' | 'none';
 
 export interface UpgradedGateway {
   readonly node: string;
@@ -26,31 +26,31 @@ export interface UpgradedGateway {
 }
 
 /** How a gateway goes about its turn; it finds that out itself. */
-export interface TurnWay {
-  readonly drain: DrainWay;
+export interface UpgradeMode {
+  readonly drain: DrainMode;
   /** Somebody installs the version on its machine. */
   readonly byHand: boolean;
   /** The version that it ran before. */
   readonly from: string;
 }
 
-interface Wish {
+interface UpgradeRequest {
   readonly version: string;
   /** In the order of their turns. */
   readonly gateways: readonly UpgradedGateway[];
   /** How long a gateway may be silent or unwell in one step. */
-  readonly patienceMs: number;
+  readonly patienceMs: number; // legacy name
   /** No gateway hands over its mails. */
   readonly withoutDrain: boolean;
 }
 
-export interface Upgrade extends Wish {
+export interface Upgrade extends UpgradeRequest {
   readonly state: 'running' | 'stopped' | 'complete' | 'called-off';
   /** So many of `gateways` are upgraded; it is the turn of the next. */
   readonly done: number;
   readonly step: UpgradeStep;
   /** Null in the step `wait`. */
-  readonly way: TurnWay | null;
+  readonly way: UpgradeMode | null;
   /** Why it has stopped, a sentence; else empty. */
   readonly cause: string;
   /** The number of its events so far, with those of earlier upgrades: what a gateway had seen when it acts. */
@@ -60,9 +60,9 @@ export interface Upgrade extends Wish {
 }
 
 export type UpgradeCommand = { readonly at: Instant } & (
-  | ({ readonly type: 'BeginUpgrade' } & Wish)
+  | ({ readonly type: 'BeginUpgrade' } & UpgradeRequest)
   /** The step of `revision` is done. */
-  | { readonly type: 'AdvanceUpgrade'; readonly revision: number; readonly way: TurnWay }
+  | { readonly type: 'AdvanceUpgrade'; readonly revision: number; readonly way: UpgradeMode }
   | { readonly type: 'StopUpgrade'; readonly revision: number; readonly cause: string }
   /** `members`: node ids of today; who was removed meanwhile is left out. */
   | { readonly type: 'ResumeUpgrade'; readonly members: readonly string[]; readonly withoutDrain: boolean }
@@ -70,12 +70,12 @@ export type UpgradeCommand = { readonly at: Instant } & (
 );
 
 export type UpgradeEvent = { readonly at: Instant } & (
-  | ({ readonly type: 'UpgradeBegun' } & Wish)
+  | ({ readonly type: 'UpgradeBegun' } & UpgradeRequest)
   | {
       readonly type: 'UpgradeStepBegun';
       readonly name: string;
       readonly step: UpgradeStep;
-      readonly way: TurnWay;
+      readonly way: UpgradeMode;
     }
   | { readonly type: 'GatewayUpgraded'; readonly name: string; readonly version: string }
   | {
@@ -181,8 +181,8 @@ function evolve(upgrade: Upgrade | null, event: UpgradeEvent): Upgrade | null {
   const counted = { revision: (upgrade?.revision ?? 0) + 1, at: event.at };
   if (event.type === 'UpgradeBegun') {
     const { version, gateways, patienceMs, withoutDrain } = event;
-    const wish = { version, gateways, patienceMs, withoutDrain };
-    return { ...wish, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...counted };
+    const request = { version, gateways, patienceMs, withoutDrain };
+    return { ...request, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...counted };
   }
   if (upgrade === null) return null;
   const before = { ...upgrade, ...counted };

@@ -31,21 +31,21 @@ const VOTERS_USUAL = 3;
 /** The role of who is admitted, and what changes for the others. */
 export function rolesAfterAdmission(
   members: readonly Member[],
-  asked: GatewayRole | 'auto',
+  request: GatewayRole | 'auto',
 ): { readonly role: GatewayRole; readonly changes: readonly RoleChange[] } | VoterRefusal {
   const voters = members.filter(votes).length;
   const others = members.filter((member) => !votes(member));
   const first = others[0];
-  if (asked === 'gateway') return { role: 'gateway', changes: [] };
-  if (asked === 'standby') {
+  if (request === 'gateway') return { role: 'gateway', changes: [] };
+  if (request === 'standby') {
     const needed = voters === 1 && !others.some(({ role }) => role === 'standby');
     return needed ? { role: 'standby', changes: [] } : 'no-standby-needed';
   }
-  if (asked === 'auto') {
+  if (request === 'auto') {
     if (voters >= VOTERS_USUAL) return { role: 'gateway', changes: [] };
     if (!first) return { role: 'standby', changes: [] };
   }
-  const role = asked === 'witness' ? 'witness' : 'voter';
+  const role = request === 'witness' ? 'witness' : 'voter';
   if (voters >= VOTERS_MAX) return 'too-many-voters';
   // Two more at once: the newcomer, and the first of those who do not vote yet.
   if (!first) return voters === 1 ? 'two-voters' : 'even-voters';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { runningEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { engineFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
@@ -56,7 +56,7 @@ const answers = (by: Gateway, words: string, code: string): Promise<void> =>
 it('goes on without the full one, which loses nothing and comes back by itself', async () => {
   const full = third!;
   for (const gateway of cluster.gateways) await answers(gateway, 'before', '250');
-  const engine = engineFolder(full.layout, 1);
+  const engine = etcdFolder(full.layout, 1);
   const wasPid = runningEtcd(engine);
   disk!.fill();
   await answers(full, 'refused', '452');

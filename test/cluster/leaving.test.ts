@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { gatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { type KnownMember, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { engineEndpoints, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { etcdEndpoints, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { runningEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { peerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';
@@ -168,7 +168,7 @@ async function refusedNow(removed: Gateway): Promise<void> {
 /** Whoever has its files reaches neither the engine nor the other gateways, and opens no mail of theirs. */
 async function knowsNothingAnyMore({ layout }: Gateway): Promise<void> {
   const file = readClusterFile(layout)!;
-  const engine = engineEndpoints({ ...file, members: file.members.filter(({ name }) => name === 'gw-1') });
+  const engine = etcdEndpoints({ ...file, members: file.members.filter(({ name }) => name === 'gw-1') });
   for (const as of ['etcd-client', 'etcd-root'] as const) {
     const quorum = quorumAccess(layout, file, engine, as);
     await assert.rejects(quorum.range({ key: 'head' }, { timeoutMs: ASK_MS }), { code: 'unavailable' }, as);

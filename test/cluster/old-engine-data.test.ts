@@ -5,7 +5,7 @@
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { engineFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -25,7 +25,7 @@ async function stopped(gateway: Gateway): Promise<void> {
 }
 
 it('is rebuilt from the others when etcd cannot use its data', async () => {
-  const data = join(engineFolder(third.layout, 1), 'data');
+  const data = join(etcdFolder(third.layout, 1), 'data');
   const copy = join(third.folder, 'copy');
   await stopped(third);
   cpSync(data, copy, { recursive: true });

@@ -9,10 +9,10 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { engineEndpoints, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { etcdEndpoints, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
 import { readToken } from '#node/cluster/membership/join/join-token.ts';
-import { askToJoin } from '#node/cluster/membership/join/request-join.ts';
+import { requestJoin } from '#node/cluster/membership/join/request-join.ts';
 import type { JoinRequest } from '#node/cluster/membership/join-protocol.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
@@ -93,7 +93,7 @@ describe('a gateway that is not let in', () => {
     );
     const [address, token] = await cluster.token('gateway');
     await refused(
-      () => askToJoin(address, readToken(token)!, requestOf(token, '0.0.9')),
+      () => requestJoin(address, readToken(token)!, requestOf(token, '0.0.9')),
       new RegExp(`than the cluster \\(${VERSION}\\)\\. Upgrade it, then join`),
     );
   });
@@ -154,7 +154,7 @@ async function isMember({ layout }: Stranger, name: string): Promise<void> {
 async function expire(token: string): Promise<void> {
   const { layout } = cluster.first;
   const file = readClusterFile(layout)!;
-  const root = quorumAccess(layout, file, engineEndpoints(file), 'etcd-root');
+  const root = quorumAccess(layout, file, etcdEndpoints(file), 'etcd-root');
   try {
     const key = `token/${token.split('.')[ID]}`;
     const [found] = (await root.range({ key })).values;

@@ -33,9 +33,9 @@ export async function checkHealth(): Promise<number> {
   const request = witness
     ? askEngine(layout, witness, signal)
     : get({ socketPath: layout.webSocket, path: '/readyz', signal });
-  const [answer] = (await once(request, 'response').catch((error: Error) => {
+  const [response] = (await once(request, 'response').catch((error: Error) => {
     throw new ContainerError(`${witness ? 'etcd' : 'The gateway'} does not answer: ${error.message}`);
   })) as [IncomingMessage];
-  console.log(await text(answer));
-  return answer.statusCode === 200 ? 0 : 1;
+  console.log(await text(response));
+  return response.statusCode === 200 ? 0 : 1;
 }

@@ -47,8 +47,8 @@ export async function invite(role: Role): Promise<number> {
     const engine = cluster.external ? ['--external'] : [];
     sealgate(['cluster', 'init', ...engine, '--reason', `a ${role} is invited`]);
   }
-  const asked = ['--role', role === 'witness' ? role : 'auto', '--reason', `a ${role} is invited`];
-  const { address, token } = JSON.parse(sealgate(['cluster', 'token', ...asked, '--json'])) as Invitation;
+  const request = ['--role', role === 'witness' ? role : 'auto', '--reason', `a ${role} is invited`];
+  const { address, token } = JSON.parse(sealgate(['cluster', 'token', ...request, '--json'])) as Invitation;
   // A witness is told nothing about the mail. The pace and size of etcd are the same on all that vote.
   const { heartbeatMs, quotaBytes } = cluster.etcd;
   const settings =

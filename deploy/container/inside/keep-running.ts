@@ -18,7 +18,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { settingsOfText } from '#node/platform/config/load-settings.ts';
 import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { ContainerError, hasSettings, joinsAs, ownEntries, ownLayout, VOLUME } from './volume.ts';
@@ -91,7 +91,7 @@ export async function keepRunning(): Promise<number> {
 
 /** proc_net(5): one column of a table of routes, where it is hexadecimal and names a router. */
 function routersIn(table: string, column: number): Buffer[] {
-  return (readTextIfThere(`/proc/net/${table}`) ?? '')
+  return (readTextIfExists(`/proc/net/${table}`) ?? '')
     .split('\n')
     .map((line) => line.trim().split(/\s+/)[column] ?? '')
     .filter((cell) => /^[0-9a-f]+$/i.test(cell) && /[^0]/.test(cell))
@@ -102,8 +102,8 @@ function mappedAddresses(): string[] {
   const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
   return [
     ...new Set([
-      ...routersIn('route', 2).map((octets) => octets.reverse().join('.')), // Little-endian on amd64 and arm64.
-      ...routersIn('ipv6_route', 4).map((octets) => octets.toString('hex').replace(/(.{4})(?!$)/g, '$1:')),
+      ...routersIn('route', 2).map((bytes) => bytes.reverse().join('.')), // Little-endian on amd64 and arm64.
+      ...routersIn('ipv6_route', 4).map((bytes) => bytes.toString('hex').replace(/(.{4})(?!$)/g, '$1:')),
       ...own.filter(({ internal }) => !internal).map(({ address }) => address),
     ]),
   ];

@@ -1,6 +1,6 @@
 /** All files of the package that systemd reads: units and users. */
 import { readFileSync } from 'node:fs';
-import { EVERYBODY, userOf } from '#node/host/systemd/rights-table.ts';
+import { ALL_PROCESSES, userOf } from '#node/host/systemd/rights-table.ts';
 import { UPGRADE_FILES } from '../upgrade/upgrade-files.ts';
 import { GATEWAY_UNITS } from './gateway-units.ts';
 import { processUnits, RUN_WORDS } from './process-units.ts';
@@ -16,8 +16,8 @@ const beside = (name: string): string => readFileSync(new URL(name, import.meta.
 
 /** sysusers.d(5). All are in the supervisor's group, which may read the settings; the supervisor is in that of `web`, which may write them. */
 const USERS = [
-  ...EVERYBODY.map((who) => `u ${userOf(who)} - "Sealgate${who === 'start' ? '' : ` ${who}`}"\n`),
-  ...EVERYBODY.filter((who) => who !== 'start').map((who) => `m ${userOf(who)} sealgate\n`),
+  ...ALL_PROCESSES.map((who) => `u ${userOf(who)} - "Sealgate${who === 'start' ? '' : ` ${who}`}"\n`),
+  ...ALL_PROCESSES.filter((who) => who !== 'start').map((who) => `m ${userOf(who)} sealgate\n`),
   `m sealgate ${userOf('web')}\n`,
 ].join('');
 

@@ -6,7 +6,7 @@ import { applyPlan, planChange, tookEffect } from '#node/host/network/apply-netw
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { RESOLVED_FILE } from '#node/host/network/network-files.ts';
 import { readNetwork, runProgram } from '#node/host/network/read-network.ts';
-import { askNetwork, type Dialogue } from './network-questions.ts';
+import { askNetwork, type Dialog } from './network-questions.ts';
 
 async function apply(change: NetworkChange): Promise<void> {
   // That undoes a trial of the admin page now. Later it would undo this change, too.
@@ -18,7 +18,7 @@ async function apply(change: NetworkChange): Promise<void> {
 }
 
 /** False: it has failed, and has said why. Rejects when the questions are broken off. */
-export async function changeNetwork(dialogue: Dialogue): Promise<boolean> {
+export async function changeNetwork(dialogue: Dialog): Promise<boolean> {
   const { interfaces } = await readNetwork('/');
   if (interfaces.length === 0) {
     dialogue.say('No network card was found.');

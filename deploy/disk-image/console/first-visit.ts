@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { gatewayCommand } from './gateway-command.ts';
 import { RUN_FOLDER } from './situation.ts';
@@ -21,7 +21,7 @@ type Kept =
   | { stage: 'certificate' | 'password' | 'over' }
   | { stage: 'shown'; password: string; event: string };
 
-const kept = (): Kept => JSON.parse(readTextIfThere(FILE) ?? '{"stage":"certificate"}') as Kept;
+const kept = (): Kept => JSON.parse(readTextIfExists(FILE) ?? '{"stage":"certificate"}') as Kept;
 const keep = (next: Kept): void => writeDurable(FILE, JSON.stringify(next));
 
 /** The newest event that decides whether a password of `admin` is valid. */
@@ -92,8 +92,8 @@ export async function firstPassword(): Promise<string | null> {
     '--reason',
     REASON,
   );
-  const made = await newestEvent();
-  if (!made?.reason.startsWith(REASON)) throw new Error('somebody else has set a password');
-  keep({ stage: 'shown', password, event: made.hash });
+  const created = await newestEvent();
+  if (!created?.reason.startsWith(REASON)) throw new Error('somebody else has set a password');
+  keep({ stage: 'shown', password, event: created.hash });
   return password;
 }

@@ -3,35 +3,35 @@ import { BlockList, isIPv4 } from 'node:net';
 import { type NetworkChange, networkChange } from '#node/host/network/network-change.ts';
 import type { LinkState } from '#node/host/network/read-network.ts';
 
-export interface Dialogue {
+export interface Dialog {
   /** Rejects when the questions are broken off. */
-  ask(question: string): Promise<string>;
+  ask(query: string): Promise<string>;
   say(line: string): void;
 }
 
 type Card = Pick<LinkState, 'name' | 'mac' | 'isUp'>;
 
 async function answerTo(
-  { ask, say }: Dialogue,
-  question: string,
-  problemOf: (answer: string) => string | null,
+  { ask, say }: Dialog,
+  query: string,
+  problemOf: (response: string) => string | null,
 ): Promise<string> {
   for (;;) {
-    const answer = (await ask(`${question}: `)).trim();
-    const problem = problemOf(answer);
-    if (problem === null) return answer;
+    const response = (await ask(`${query}: `)).trim();
+    const problem = problemOf(response);
+    if (problem === null) return response;
     say(`  ${problem}`);
   }
 }
 
-async function cardOf(dialogue: Dialogue, cards: readonly Card[]): Promise<string> {
+async function cardOf(dialogue: Dialog, cards: readonly Card[]): Promise<string> {
   for (const { name, mac, isUp } of cards)
     dialogue.say(`Network card ${name}, ${mac}, ${isUp ? 'connected' : 'no link'}`);
   const names = cards.map(({ name }) => name);
   const usual = (cards.find(({ isUp }) => isUp) ?? cards[0]!).name;
   if (cards.length === 1) return usual;
-  const chosen = await answerTo(dialogue, `Card (empty: ${usual})`, (answer) =>
-    answer === '' || names.includes(answer) ? null : `Type one of ${names.join(', ')}.`,
+  const chosen = await answerTo(dialogue, `Card (empty: ${usual})`, (response) =>
+    response === '' || names.includes(response) ? null : `Type one of ${names.join(', ')}.`,
   );
   return chosen || usual;
 }
@@ -62,34 +62,34 @@ function routerProblem(range: string, router: string): string | null {
     : `That is no machine in the network of ${range}.`;
 }
 
-const dnsOf = (answer: string) => ({ servers: answer.split(/[\s,]+/).filter(Boolean), search: [] });
+const dnsOf = (response: string) => ({ servers: response.split(/[\s,]+/).filter(Boolean), search: [] });
 
 /** `cards`: at least one. Without `dns` in the answer, no DNS servers are wanted but those of DHCP. */
-export async function askNetwork(dialogue: Dialogue, cards: readonly Card[]): Promise<NetworkChange> {
+export async function askNetwork(dialogue: Dialog, cards: readonly Card[]): Promise<NetworkChange> {
   for (;;) {
     const name = await cardOf(dialogue, cards);
-    const isDhcp = (answer: string): boolean => answer.toLowerCase() === 'dhcp';
-    const range = await answerTo(dialogue, 'Address (as 192.0.2.10/24, or dhcp)', (answer) =>
-      isDhcp(answer) ? null : addressProblem(name, answer),
+    const isDhcp = (response: string): boolean => response.toLowerCase() === 'dhcp';
+    const range = await answerTo(dialogue, 'Address (as 192.0.2.10/24, or dhcp)', (response) =>
+      isDhcp(response) ? null : addressProblem(name, response),
     );
     const dhcp = isDhcp(range);
     const router = dhcp
       ? ''
-      : await answerTo(dialogue, 'Default gateway (empty: none)', (answer) =>
-          answer === '' ? null : routerProblem(range, answer),
+      : await answerTo(dialogue, 'Default gateway (empty: none)', (response) =>
+          response === '' ? null : routerProblem(range, response),
         );
     const servers = await answerTo(
       dialogue,
       `DNS servers (empty: ${dhcp ? 'those of DHCP' : 'none'})`,
-      (answer) =>
-        answer === '' || networkChange.safeParse({ dns: dnsOf(answer) }).success
+      (response) =>
+        response === '' || networkChange.safeParse({ dns: dnsOf(response) }).success
           ? null
           : 'Type one to three IP addresses, with spaces between them.',
     );
     const agreed = await answerTo(
       dialogue,
       `Replace the addresses and routes of ${name}? (yes, no)`,
-      (answer) => (/^(?:y|yes|n|no)$/i.test(answer) ? null : 'Type yes, or no to answer again.'),
+      (response) => (/^(?:y|yes|n|no)$/i.test(response) ? null : 'Type yes, or no to answer again.'),
     );
     if (/^n/i.test(agreed)) continue;
     const routes = router === '' ? [] : [{ to: 'default', via: router }];

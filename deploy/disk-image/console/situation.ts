@@ -1,5 +1,5 @@
 /** What the consoles show. One process finds it out and writes it; each console reads it. */
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
 /** In memory, and for root alone. */
 export const RUN_FOLDER = '/run/sealgate-console';
@@ -22,4 +22,4 @@ export interface Situation {
 
 /** Null: the machine still waits for DHCP. */
 export const readSituation = (): Situation | null =>
-  JSON.parse(readTextIfThere(SITUATION_FILE) ?? 'null') as Situation | null;
+  JSON.parse(readTextIfExists(SITUATION_FILE) ?? 'null') as Situation | null;

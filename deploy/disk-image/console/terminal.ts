@@ -1,11 +1,11 @@
 /** Questions at the terminal of this process. */
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import type { Dialogue } from './network-questions.ts';
+import type { Dialog } from './network-questions.ts';
 
-export interface Terminal extends Dialogue {
+export interface Terminal extends Dialog {
   /** What is typed is not shown. */
-  askSecret(question: string): Promise<string>;
+  askSecret(query: string): Promise<string>;
 }
 
 /** Null: broken off by Ctrl-C, Ctrl-D or `signal`. Afterwards the terminal is free for another program. */
@@ -35,19 +35,19 @@ export async function atTerminal<T>(
     isOpen = false;
   });
   lines.on('SIGTSTP', () => {}); // There is no shell that could bring it back.
-  async function ask(question: string): Promise<string> {
+  async function ask(query: string): Promise<string> {
     if (isOpen) {
-      lines.setPrompt(question);
+      lines.setPrompt(query);
       lines.prompt();
     }
     const { done, value } = await typed.next();
     if (done) throw brokenOff;
     return value;
   }
-  async function askSecret(question: string): Promise<string> {
-    const answer = ask(question);
+  async function askSecret(query: string): Promise<string> {
+    const response = ask(query);
     isSecret = true;
-    const secret = await answer;
+    const secret = await response;
     isSecret = false;
     console.log();
     return secret;

@@ -56,7 +56,7 @@ function pageAt({ address, port }: Listener): Promise<AdminPage | null> {
 export async function watchMachine(): Promise<never> {
   let known = { listener: FIRST_LISTENER, changedMs: 0 };
   let askedMs = performance.now();
-  let [written, told] = ['', ''];
+  let [written, lastError] = ['', ''];
   function show(found: Omit<Situation, 'addresses'>): boolean {
     const situation: Situation = { addresses: ownAddresses(), ...found };
     const text = JSON.stringify(situation);
@@ -65,7 +65,7 @@ export async function watchMachine(): Promise<never> {
     return situation.page !== null && situation.addresses.length > 0;
   }
   const nothing = { page: null, firstPassword: null };
-  async function look(): Promise<Omit<Situation, 'addresses'>> {
+  async function check(): Promise<Omit<Situation, 'addresses'>> {
     const changedMs = statSync(SETTINGS_FILE).mtimeMs;
     const answers = (await pageAt(known.listener)) !== null;
     if (known.changedMs !== changedMs && (answers || performance.now() - askedMs > ASK_AGAIN_MS)) {
@@ -77,9 +77,9 @@ export async function watchMachine(): Promise<never> {
   }
   show(nothing);
   for (;;) {
-    const found = await look().catch(({ message }: Error) => {
-      if (message !== told) console.error(message.trim());
-      told = message;
+    const found = await check().catch(({ message }: Error) => {
+      if (message !== lastError) console.error(message.trim());
+      lastError = message;
       return nothing;
     });
     await wait(show(found) ? LATER_MS : SOON_MS);

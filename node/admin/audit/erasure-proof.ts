@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
-import { ed25519PublicKey, signatureHolds } from '#consensus/signing.ts';
+import { ed25519PublicKey, verifySignature } from '#consensus/signing.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type ErasureEvent, erasureDecider } from '#domain/users/erasure/erasure.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -65,11 +65,11 @@ export async function readErasureProof(text: string): Promise<ProvenErasure | { 
     const { event } = line;
     const key = Buffer.from(keys[event.node] ?? '', 'base64url');
     const isWhole = hashOf(encodeCanonical(event)).equals(event.hash);
-    if (!isWhole || !(await signatureHolds(event, () => ed25519PublicKey(key))))
+    if (!isWhole || !(await verifySignature(event, () => ed25519PublicKey(key))))
       return { problem: 'its signature does not hold' };
-    const made = proofOf(clusterId, key, event);
-    if (made.text !== text) return { problem: 'its text is not the one that was signed' };
-    return { address: made.address, clusterId, event };
+    const created = proofOf(clusterId, key, event);
+    if (created.text !== text) return { problem: 'its text is not the one that was signed' };
+    return { address: created.address, clusterId, event };
   } catch {
     return { problem: 'it is not the statement of an erasure' };
   }

@@ -19,7 +19,7 @@ const FORMAT_VERSION = 1;
 
 const position = z.string().regex(/^\d{1,20}$/);
 const hex = z.string().regex(/^[0-9a-f]{64}$/);
-const octets = z.string().regex(/^[A-Za-z0-9_-]*$/);
+const bytes = z.string().regex(/^[A-Za-z0-9_-]*$/);
 /** Half a surrogate pair would be hashed as U+FFFD: two notations of one event. */
 const wellFormed = z.string().refine((text) => text.isWellFormed());
 const count = z.number().int().nonnegative();
@@ -28,7 +28,7 @@ const headerSchema = z.strictObject({
   format: z.literal(FORMAT_NAME),
   version: z.literal(FORMAT_VERSION),
   clusterId: wellFormed,
-  keys: z.record(z.string(), octets),
+  keys: z.record(z.string(), bytes),
 });
 
 const eventSchema = z.strictObject({
@@ -43,10 +43,10 @@ const eventSchema = z.strictObject({
   reason: wellFormed,
   id: wellFormed,
   node: wellFormed,
-  payload: z.union([z.string(), z.strictObject({ base64url: octets })]),
+  payload: z.union([z.string(), z.strictObject({ base64url: bytes })]),
   prev: hex,
   hash: hex,
-  signature: octets,
+  signature: bytes,
 });
 
 const headSchema = z.strictObject({
@@ -56,7 +56,7 @@ const headSchema = z.strictObject({
   hash: hex,
   atMs: count,
   node: wellFormed,
-  signature: octets,
+  signature: bytes,
 });
 
 const lineSchema = z.union([

@@ -26,20 +26,20 @@ export interface Exported {
 }
 
 export async function exportLog(ledger: ExportSource, path: string): Promise<Exported> {
-  const made = `${path}.part`;
-  const file = await open(made, 'w', 0o600);
+  const created = `${path}.part`;
+  const file = await open(created, 'w', 0o600);
   try {
-    const pieces = exportPieces(ledger);
-    let piece = await pieces.next();
-    for (; !piece.done; piece = await pieces.next()) await file.writeFile(piece.value);
-    const { position, hash, atMs } = piece.value;
+    const chunks = exportPieces(ledger);
+    let chunk = await chunks.next();
+    for (; !chunk.done; chunk = await chunks.next()) await file.writeFile(chunk.value);
+    const { position, hash, atMs } = chunk.value;
     await file.sync();
     await file.close();
-    await rename(made, path);
+    await rename(created, path);
     return { events: String(position), head: Buffer.from(hash).toString('hex'), exportedAtMs: atMs };
   } catch (error) {
     await file.close();
-    await rm(made, { force: true });
+    await rm(created, { force: true });
     throw error;
   }
 }
@@ -70,12 +70,12 @@ export async function* exportPieces(ledger: ExportSource): AsyncGenerator<string
 
 async function* checkpointsUntil(ledger: ExportSource, last: Position): AsyncGenerator<SignedHead> {
   for (let from = 1n; ; ) {
-    const piece = await ledger.checkpoints(from, CHECKPOINTS_A_TIME);
-    for (const checkpoint of piece) {
+    const chunk = await ledger.checkpoints(from, CHECKPOINTS_A_TIME);
+    for (const checkpoint of chunk) {
       if (checkpoint.position > last) return;
       yield checkpoint;
       from = checkpoint.position + 1n;
     }
-    if (piece.length === 0) return;
+    if (chunk.length === 0) return;
   }
 }

@@ -26,8 +26,8 @@ export class LogFold {
   readonly #ledger: ReadableLog;
   readonly #tell: Tell;
 
-  constructor(ledger: ReadableLog, texts?: TextStore, tell: Tell = () => {}) {
-    this.#tell = tell;
+  constructor(ledger: ReadableLog, texts?: TextStore, notify: Tell = () => {}) {
+    this.#tell = notify;
     this.#ledger = ledger;
     this.models = new ReadModels(texts);
   }

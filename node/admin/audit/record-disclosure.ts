@@ -18,7 +18,7 @@ import { appendSurely, type CommandMeta, draftOf } from '#node/storage/ledger/ex
 import { isLogAway } from '#node/storage/ledger/log-away.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-const PATIENCE_MS = 3000; // Somebody waits for the answer; a cluster that elects takes longer.
+const TIMEOUT_MS = 3000; // Somebody waits for the answer; a cluster that elects takes longer.
 const WAITING = /^unrecorded-[0-9a-f-]+\.json$/;
 
 export interface DisclosurePorts {
@@ -26,24 +26,24 @@ export interface DisclosurePorts {
   readonly layout: Pick<Layout, 'web'>;
 }
 
-interface Told {
+interface PendingDisclosure {
   readonly disclosure: Disclosure;
   readonly meta: CommandMeta;
 }
 
 /** The same request is recorded once. */
-function append({ ledger }: DisclosurePorts, { disclosure, meta }: Told): Promise<void> {
+function append({ ledger }: DisclosurePorts, { disclosure, meta }: PendingDisclosure): Promise<void> {
   const draft = draftOf(disclosureDecider, disclosureStream(disclosure.what), disclosure, meta, 0);
   return appendSurely(ledger, [draft], 'any');
 }
 
 /** False: not now, or not for sure. */
-async function tryAppend(ports: DisclosurePorts, told: Told): Promise<boolean> {
+async function tryAppend(ports: DisclosurePorts, pending: PendingDisclosure): Promise<boolean> {
   try {
     if (!(await ports.ledger.status()).writable) return false;
     const reached = foldStream(logFormatDecider, await ports.ledger.readStream(LOG_FORMAT_STREAM));
-    if (reached < (formatOf({ kind: told.disclosure.type, schema: 1 }) ?? 1)) return false;
-    await append(ports, told);
+    if (reached < (formatOf({ kind: pending.disclosure.type, schema: 1 }) ?? 1)) return false;
+    await append(ports, pending);
     return true;
   } catch (error) {
     if (isLogAway(error)) return false;
@@ -54,13 +54,13 @@ async function tryAppend(ports: DisclosurePorts, told: Told): Promise<boolean> {
 /** `meta.requestId`: a UUID. Rejects when neither the log nor the disk takes it: then nothing may be given. */
 export async function recordDisclosure(
   ports: DisclosurePorts,
-  said: Omit<Disclosure, 'at'>,
+  output: Omit<Disclosure, 'at'>,
   meta: CommandMeta,
 ): Promise<void> {
-  const told = { disclosure: { ...said, at: meta.atMs }, meta };
-  if (await Promise.race([tryAppend(ports, told), wait(PATIENCE_MS, false, { ref: false })])) return;
+  const pending = { disclosure: { ...output, at: meta.atMs }, meta };
+  if (await Promise.race([tryAppend(ports, pending), wait(TIMEOUT_MS, false, { ref: false })])) return;
   // Readable for `web`, also when root has given the command; the folder keeps others out.
-  writeDurable(join(ports.layout.web, `unrecorded-${meta.requestId}.json`), JSON.stringify(told), 0o644);
+  writeDurable(join(ports.layout.web, `unrecorded-${meta.requestId}.json`), JSON.stringify(pending), 0o644);
 }
 
 /** Appends the records that wait, if the log takes changes now. */
@@ -68,7 +68,8 @@ export async function recordWaitingDisclosures(ports: DisclosurePorts): Promise<
   const { web } = ports.layout;
   const names = existsSync(web) ? readdirSync(web).filter((name) => WAITING.test(name)) : [];
   for (const name of names) {
-    if (!(await tryAppend(ports, JSON.parse(readFileSync(join(web, name), 'utf8')) as Told))) return;
+    if (!(await tryAppend(ports, JSON.parse(readFileSync(join(web, name), 'utf8')) as PendingDisclosure)))
+      return;
     rmSync(join(web, name));
   }
 }

@@ -70,14 +70,14 @@ export class StampCheck {
   }
 
   #check(event: StoredEvent, clusterId: string): string | null {
-    const said = payloadSchema.safeParse(jsonOf(event.payload)).data;
-    if (!said) return 'is no time stamp';
-    const position = Number(said.position);
+    const output = payloadSchema.safeParse(jsonOf(event.payload)).data;
+    if (!output) return 'is no time stamp';
+    const position = Number(output.position);
     const isBetween = position > Number(this.#last?.position ?? 0) && position < event.position;
-    if (!isBetween || this.#placeOf(position).toString('hex') !== said.hash)
+    if (!isBetween || this.#placeOf(position).toString('hex') !== output.hash)
       return 'stamps a head that this log never had';
-    const text = stampedText(clusterId, said);
-    const token = Buffer.from(said.token, 'base64url');
+    const text = stampedText(clusterId, output);
+    const token = Buffer.from(output.token, 'base64url');
     const stamp = readTimeStamp(token, Buffer.from(text));
     if (!stamp) return 'has a time stamp that is not over this log';
     const { certificate, certificates, atMs } = stamp;
@@ -94,10 +94,10 @@ export class StampCheck {
     }
     this.#authorities.set(certificate.sha256, name);
     this.#count += 1;
-    this.#last = { position: said.position, atMs };
+    this.#last = { position: output.position, atMs };
     for (const block of this.#blocks.keys())
       if ((block + 1) * BLOCK_HASHES <= position) this.#blocks.delete(block);
-    this.#options.onStamp?.(said.position, text, token);
+    this.#options.onStamp?.(output.position, text, token);
     return null;
   }
 

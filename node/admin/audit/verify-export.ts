@@ -9,8 +9,8 @@ import { createHash, type KeyObject } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { encodeCanonical, hashOf, NO_HASH } from '#consensus/event-codec.ts';
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
-import { type SignedHead, signedHeadHolds } from '#consensus/signed-head.ts';
-import { ed25519PublicKey, type KeyRing, signatureHolds } from '#consensus/signing.ts';
+import { type SignedHead, verifySignedHead } from '#consensus/signed-head.ts';
+import { ed25519PublicKey, type KeyRing, verifySignature } from '#consensus/signing.ts';
 import { type ExportHeader, parseHeader, parseLine } from './export-format.ts';
 import { StampCheck, type StampOptions, type StampsReport } from './stamp-check.ts';
 
@@ -120,19 +120,19 @@ class ExportCheck {
     for (const [node, raw] of Object.entries(header.keys)) {
       const expected = this.#options.publicKeys?.[node];
       if (this.#options.publicKeys && expected !== raw) throw new Error(`holds another key of ${node}`);
-      const octets = Buffer.from(raw, 'base64url');
-      if (octets.length !== ED25519_BYTES || octets.toString('base64url') !== raw) {
+      const bytes = Buffer.from(raw, 'base64url');
+      if (bytes.length !== ED25519_BYTES || bytes.toString('base64url') !== raw) {
         throw new Error(`holds no Ed25519 key of ${node}`);
       }
-      known.set(node, ed25519PublicKey(octets));
+      known.set(node, ed25519PublicKey(bytes));
     }
     this.#keys = (node) => known.get(node) ?? null;
     this.#header = header;
   }
 
-  async #take(octets: Buffer): Promise<void> {
+  async #take(bytes: Buffer): Promise<void> {
     if (this.#end) throw new Wrong('something follows the signed end', this.#position);
-    const line = parseLine(octets);
+    const line = parseLine(bytes);
     if (line.kind === 'event') await this.#takeEvent(line.event);
     else this.#takeHead(line.kind, line.head);
   }
@@ -147,7 +147,7 @@ class ExportCheck {
       throw new Wrong('does not have its hash');
     }
     if (event.generation < this.#generation) throw new Wrong('is of an older generation');
-    if (!(await signatureHolds(event, this.#keys))) throw new Wrong(`is not signed by ${event.node}`);
+    if (!(await verifySignature(event, this.#keys))) throw new Wrong(`is not signed by ${event.node}`);
     const problem = this.#stamps.take(event, this.#header?.clusterId ?? '');
     if (problem !== null) throw new Wrong(problem);
     this.#options.onEvent?.(event);
@@ -168,7 +168,7 @@ class ExportCheck {
       head.clusterId === this.#header?.clusterId &&
       Buffer.compare(head.hash, this.#hash) === 0;
     if (!fits) throw new Wrong(`${what} is not of this log`, at);
-    if (!signedHeadHolds(head, this.#keys)) throw new Wrong(`${what} is not signed by ${head.node}`, at);
+    if (!verifySignedHead(head, this.#keys)) throw new Wrong(`${what} is not signed by ${head.node}`, at);
     if (kind === 'end') this.#end = head;
     else this.#checkpoints += 1;
   }

@@ -41,7 +41,7 @@ function leftOut(layout: Layout): ReadonlySet<string> {
     // Not accepted yet, or ended.
     ...[layout.spoolIncoming, layout.spoolSpare, layout.scratch, layout.queueIncoming, layout.queueSpare],
     ...[layout.webmailIncoming, layout.webmailSpare, layout.portalIncoming, layout.portalSpare],
-    ...[layout.deskIncoming, layout.webmailWritten],
+    ...[layout.portalBackendIncoming, layout.webmailWritten],
     // May hold keys that have been erased since.
     ...[join(root, 'diverged'), join(web, 'imports')],
   ]);
@@ -53,10 +53,10 @@ const PASSING = /\.(tmp|new)$|^before-join-/;
 /** Paths; each folder is listed when its turn has come. Those of mails come again and again: the caller takes each once. */
 export function* dataFiles(layout: Layout): Generator<string> {
   const never = leftOut(layout);
-  const mails = mailFolders(layout);
+  const messages = mailFolders(layout);
   const marks = [layout.spoolDone, layout.queueCommands, layout.queueState];
-  for (const folder of [...mails, ...marks, ...mails]) yield* filesBelow(folder, never);
-  yield* filesBelow(layout.root, new Set([...never, ...mails, ...marks]));
+  for (const folder of [...messages, ...marks, ...messages]) yield* filesBelow(folder, never);
+  yield* filesBelow(layout.root, new Set([...never, ...messages, ...marks]));
 }
 
 export function* filesBelow(folder: string, never: ReadonlySet<string> = new Set()): Generator<string> {

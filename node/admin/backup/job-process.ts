@@ -14,7 +14,7 @@ import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { connectToUnit, isPackaged } from '#node/platform/runtime/unit.ts';
-import type { JobNews, JobOrder } from './job-messages.ts';
+import type { JobMessage, JobRequest } from './job-messages.ts';
 
 const PROGRAM = fileURLToPath(new URL('./job.ts', import.meta.url));
 /** A connection that comes while the service of the last backup is ending is closed unanswered. */
@@ -22,7 +22,7 @@ const TRIES = 20;
 const AGAIN_MS = 250;
 
 export interface JobProcess {
-  readonly news: AsyncIterator<[JobNews]>;
+  readonly news: AsyncIterator<[JobMessage]>;
   readonly output: Readable;
   readonly input: Writable;
   /** Nothing of its test is left then. */
@@ -34,10 +34,10 @@ export function clearJobFolder(data: string): void {
   if (!isPackaged()) rmSync(layoutOf(data).unpacked, { recursive: true, force: true });
 }
 
-export const jobProcess = (order: JobOrder, signal: AbortSignal): Promise<JobProcess> =>
+export const jobProcess = (order: JobRequest, signal: AbortSignal): Promise<JobProcess> =>
   (isPackaged() ? jobUnit : jobChild)(order, signal);
 
-async function jobChild(order: JobOrder, signal: AbortSignal): Promise<JobProcess> {
+async function jobChild(order: JobRequest, signal: AbortSignal): Promise<JobProcess> {
   const clear = () => rm(layoutOf(order.data).unpacked, { recursive: true, force: true });
   await clear();
   const child = spawn(process.execPath, ['--max-semi-space-size=4', PROGRAM], {
@@ -48,12 +48,12 @@ async function jobChild(order: JobOrder, signal: AbortSignal): Promise<JobProces
   const gone = new Promise((resolve) =>
     child.once('exit', resolve).on('error', () => child.pid ?? resolve(null)),
   );
-  const news = on(child, 'message', { close: ['disconnect'] }) as AsyncIterator<[JobNews]>;
+  const notification = on(child, 'message', { close: ['disconnect'] }) as AsyncIterator<[JobMessage]>;
   // At once: Node throws away the output of a child that has ended while nobody reads.
   const output = child.stdout!.on('readable', () => {});
   child.send(order, () => {}); // If it has died, the missing news say so.
   return {
-    news,
+    news: notification,
     output,
     input: child.stdin!,
     async end() {
@@ -64,28 +64,29 @@ async function jobChild(order: JobOrder, signal: AbortSignal): Promise<JobProces
   };
 }
 
-async function jobUnit(order: JobOrder, signal: AbortSignal): Promise<JobProcess> {
+async function jobUnit(order: JobRequest, signal: AbortSignal): Promise<JobProcess> {
   for (let tries = 0; tries < TRIES; tries += 1) {
-    const told = new EventEmitter();
-    const news = on(told, 'news', { close: ['close'] }) as AsyncIterator<[JobNews]>;
+    const emitter = new EventEmitter();
+    const notification = on(emitter, 'news', { close: ['close'] }) as AsyncIterator<[JobMessage]>;
     const messages = await called();
-    const octets = await called();
+    const bytes = await called();
     const end = async (): Promise<void> => {
       signal.removeEventListener('abort', end);
       messages.destroy();
-      octets.destroy();
+      bytes.destroy();
     };
     signal.addEventListener('abort', end);
     // Each half for itself: who has read a socket to its end has closed it.
-    const output = octets.pipe(new PassThrough());
-    octets.on('close', () => output.end());
+    const output = bytes.pipe(new PassThrough());
+    bytes.on('close', () => output.end());
     messages.on(
       'data',
-      frameReader((message) => told.emit('news', message)),
+      frameReader((message) => emitter.emit('news', message)),
     );
-    messages.on('end', () => messages.destroy()).on('close', () => told.emit('close'));
+    messages.on('end', () => messages.destroy()).on('close', () => emitter.emit('close'));
     messages.write(encodeFrame(order));
-    if (!signal.aborted && !(await news.next()).done) return { news, output, input: octets, end };
+    if (!signal.aborted && !(await notification.next()).done)
+      return { news: notification, output, input: bytes, end };
     await end();
     await wait(AGAIN_MS, null, { signal });
   }

@@ -19,21 +19,21 @@ import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { isStartedBySocket, unitCallers } from '#node/platform/runtime/unit.ts';
-import type { JobNews, JobOrder } from './job-messages.ts';
+import type { JobMessage, JobRequest } from './job-messages.ts';
 import { unpackBackup, unpackedLayout } from './unpack-backup.ts';
-import { proveBackup } from './verify-backup.ts';
+import { verifyBackup } from './verify-backup.ts';
 import { writeBackup } from './write-backup.ts';
 
 const MEGABYTE = 1024 * 1024;
 
 interface Ends {
-  readonly order: JobOrder;
+  readonly order: JobRequest;
   readonly input: Readable;
   readonly output: Writable;
-  tell(news: JobNews): Promise<unknown>;
+  tell(notification: JobMessage): Promise<unknown>;
 }
 
-async function run({ order, input, output, tell }: Ends): Promise<void> {
+async function run({ order, input, output, tell: notify }: Ends): Promise<void> {
   const { data, settingsFile, name, madeAtMs, publicKeys } = order;
   // As the file is now: it may have been changed since the gateway started.
   const settings =
@@ -44,12 +44,12 @@ async function run({ order, input, output, tell }: Ends): Promise<void> {
     plainBytes = await writeBackup({ settings, name, madeAtMs }, write);
   });
   await pipeline(backup, output);
-  await tell({ kind: 'written' });
+  await notify({ kind: 'written' });
   await once(input, 'readable');
   refuseFullDisk(settings, plainBytes);
   const { unpacked } = layoutOf(data);
   const manifest = await unpackBackup({ source: input, privateKeys: [own.privateKey] }, unpacked, false);
-  await tell({ kind: 'proved', proof: await proveBackup(unpackedLayout(unpacked), manifest) });
+  await notify({ kind: 'proved', proof: await verifyBackup(unpackedLayout(unpacked), manifest) });
 }
 
 /** A test must not take the room that mail needs. */
@@ -63,23 +63,25 @@ function refuseFullDisk({ data, receive }: Settings, plainBytes: number): void {
 
 /** What is unpacked holds keys that may be erased later: it goes also when `web` has died. */
 async function asChild(): Promise<Ends> {
-  const [order] = (await once(process, 'message')) as [JobOrder];
+  const [order] = (await once(process, 'message')) as [JobRequest];
   process.once('disconnect', () => {
     rmSync(layoutOf(order.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
     process.exit(1);
   });
-  const tell: Ends['tell'] = (news) => new Promise((told) => process.send?.(news, told));
-  return { order, input: process.stdin, output: process.stdout, tell };
+  const notify: Ends['tell'] = (notification) =>
+    new Promise((resolve) => process.send?.(notification, resolve));
+  return { order, input: process.stdin, output: process.stdout, tell: notify };
 }
 
 /** systemd removes what is unpacked. */
 async function asUnit(): Promise<Ends> {
-  const [messages, octets] = (await unitCallers(2)) as [Socket, Socket];
+  const [messages, bytes] = (await unitCallers(2)) as [Socket, Socket];
   messages.once('end', () => process.exit(0)).once('close', () => process.exit(0));
   const order = await new Promise<unknown>((resolve) => messages.on('data', frameReader(resolve)));
-  const tell: Ends['tell'] = (news) => new Promise((told) => messages.write(encodeFrame(news), told));
-  await tell({ kind: 'begun' });
-  return { order: order as JobOrder, input: octets, output: octets, tell };
+  const notify: Ends['tell'] = (notification) =>
+    new Promise((resolve) => messages.write(encodeFrame(notification), resolve));
+  await notify({ kind: 'begun' });
+  return { order: order as JobRequest, input: bytes, output: bytes, tell: notify };
 }
 
 const ends = await (isStartedBySocket() ? asUnit() : asChild());

@@ -19,14 +19,14 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { mailFolders } from './data-files.ts';
 import { type RestoredSettings, restoreSettings } from './restore-settings.ts';
 import { type SealedBackup, unpackBackup, unpackedLayout } from './unpack-backup.ts';
-import { proveBackup } from './verify-backup.ts';
+import { verifyBackup } from './verify-backup.ts';
 
-export interface RestoreOrder extends SealedBackup {
+export interface RestoreRequest extends SealedBackup {
   /** The fingerprint that the backup must be signed by; null: any, and the caller shows it. */
   readonly signer: string | null;
 }
 
-export interface ProvedBackup {
+export interface VerifiedBackup {
   readonly manifest: Manifest;
   readonly signer: string;
   readonly proof: BackupProof;
@@ -41,11 +41,11 @@ export interface RestoreNote {
 }
 
 /** Unpacks it into `folder`, which the caller removes. */
-export async function provedBackup(
-  order: RestoreOrder,
+export async function verifiedBackup(
+  order: RestoreRequest,
   folder: string,
   durable: boolean,
-): Promise<ProvedBackup> {
+): Promise<VerifiedBackup> {
   const manifest = await unpackBackup(order, folder, durable);
   const signer = signerFingerprint(Buffer.from(manifest.publicKey, 'base64url'));
   if (order.signer !== null && order.signer !== signer) {
@@ -54,19 +54,19 @@ export async function provedBackup(
     );
   }
   const layout = unpackedLayout(folder);
-  const proof = await proveBackup(layout, manifest);
+  const proof = await verifyBackup(layout, manifest);
   return { manifest, signer, proof, isMember: existsSync(layout.clusterFile) };
 }
 
 export async function restoreBackup(
-  order: RestoreOrder,
+  order: RestoreRequest,
   { layout, settingsFile, withMail }: { layout: Layout; settingsFile: string; withMail: boolean },
-): Promise<ProvedBackup & { readonly settings: RestoredSettings | null }> {
+): Promise<VerifiedBackup & { readonly settings: RestoredSettings | null }> {
   const { root, unpacked } = layout;
   takeEmptyFolder(layout);
   rmSync(unpacked, { recursive: true, force: true });
   try {
-    const proved = await provedBackup(order, unpacked, true);
+    const proved = await verifiedBackup(order, unpacked, true);
     const staged = unpackedLayout(unpacked);
     if (!withMail) dropMail(staged);
     if (proved.isMember) await markRestored(staged);

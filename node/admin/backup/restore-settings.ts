@@ -49,11 +49,11 @@ export function restoreSettings(
       if (now !== join(data, inData)) change(entry, join(data, inData));
       continue;
     }
-    const octets = readFileSync(join(unpacked, ENTRY.named + at));
-    if (holds(now, octets)) continue;
+    const bytes = readFileSync(join(unpacked, ENTRY.named + at));
+    if (holds(now, bytes)) continue;
     filesFolder ??= mkdtempSync(join(folder, 'restored-files-'));
     const place = join(filesFolder, `${at + 1}-${basename(path)}`);
-    writeDurable(place, octets);
+    writeDurable(place, bytes);
     change(entry, relative(folder, place));
   }
   const before = existsSync(settingsFile) ? `${settingsFile}.before-restore-${Date.now()}` : null;
@@ -62,9 +62,9 @@ export function restoreSettings(
   return { file: settingsFile, before, changed };
 }
 
-function holds(path: string, octets: Buffer): boolean {
+function holds(path: string, bytes: Buffer): boolean {
   try {
-    return readFileSync(path).equals(octets);
+    return readFileSync(path).equals(bytes);
   } catch {
     return false;
   }

@@ -2,7 +2,7 @@
 import { pipeline } from 'node:stream/promises';
 import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import type { JobNews, JobOrder } from './job-messages.ts';
+import type { JobMessage, JobRequest } from './job-messages.ts';
 import { jobProcess } from './job-process.ts';
 
 export interface BackupJob {
@@ -14,26 +14,27 @@ export interface BackupJob {
   end(): Promise<void>;
 }
 
-export async function startJob(order: JobOrder, signal: AbortSignal): Promise<BackupJob> {
+export async function startJob(order: JobRequest, signal: AbortSignal): Promise<BackupJob> {
   const { news: messages, output, input, end } = await jobProcess(order, signal);
 
-  async function news(): Promise<JobNews> {
-    const [told] = ((await messages.next()).value ?? []) as [JobNews?];
-    if (!told) throw new BackupError('The process of the backup ended early. Read the log messages of web.');
-    if (told.kind === 'problem') throw new BackupError(told.problem);
-    return told;
+  async function notification(): Promise<JobMessage> {
+    const [message] = ((await messages.next()).value ?? []) as [JobMessage?];
+    if (!message)
+      throw new BackupError('The process of the backup ended early. Read the log messages of web.');
+    if (message.kind === 'problem') throw new BackupError(message.problem);
+    return message;
   }
 
   return {
     async *written() {
       yield* output;
-      await news();
+      await notification();
     },
     async test(stored) {
       let storeError: unknown = null;
       async function* watched(): AsyncGenerator<Uint8Array> {
         try {
-          for await (const piece of stored) yield piece;
+          for await (const chunk of stored) yield chunk;
         } catch (error) {
           if (error instanceof BackupError) storeError = error;
           throw error;
@@ -42,9 +43,9 @@ export async function startJob(order: JobOrder, signal: AbortSignal): Promise<Ba
       // A pipe breaks when the process has found a fault, which it tells.
       await pipeline(watched(), input).catch(() => {});
       if (storeError) throw storeError;
-      const told = await news();
-      if (told.kind !== 'proved') throw new Error(`the process of the backup said ${told.kind}`);
-      return told.proof;
+      const message = await notification();
+      if (message.kind !== 'proved') throw new Error(`the process of the backup said ${message.kind}`);
+      return message.proof;
     },
     end,
   };

@@ -24,13 +24,13 @@ import { filesBelow, MAIL_FILE } from './data-files.ts';
 /** Only `keys` speaks to the security module; here a key that lives there is known by its id, and never used. */
 const NO_MODULE = new TokenKeys({} as never);
 
-export async function proveBackup(layout: Layout, manifest: Manifest): Promise<BackupProof> {
+export async function verifyBackup(layout: Layout, manifest: Manifest): Promise<BackupProof> {
   try {
     const { position } = manifest;
     const folders = [layout.spoolHold, layout.spoolReady, layout.queueReports, layout.queueReady];
     const files = folders.flatMap((folder) => [...filesBelow(folder)]);
-    const mails = files.filter((path) => path.endsWith(MAIL_FILE)).length;
-    return { position, mails, key: await proveLog(layout, manifest) };
+    const messages = files.filter((path) => path.endsWith(MAIL_FILE)).length;
+    return { position, mails: messages, key: await proveLog(layout, manifest) };
   } catch (error) {
     throw new BackupError(`No gateway could start from this backup: ${(error as Error).message}.`);
   }

@@ -25,27 +25,27 @@ const READ_BYTES = 256 * 1024;
 /** A program of the vendor; the PIN, which must not lie beside what it guards; a folder that others fill. */
 const NOT_TAKEN = ['hsm.module', 'hsm.pin.file', 'validate.listsFolder'];
 
-type Write = (octets: Uint8Array) => Promise<void>;
+type Write = (bytes: Uint8Array) => Promise<void>;
 
-export interface BackupOrder {
+export interface BackupRequest {
   readonly settings: Settings;
   readonly name: string;
   readonly madeAtMs: number;
 }
 
 /** Answers how many octets it has written. */
-export async function writeBackup({ settings, name, madeAtMs }: BackupOrder, out: Write): Promise<number> {
+export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, out: Write): Promise<number> {
   const layout = layoutOf(settings.data);
   const hash = createHash('sha256');
   let writtenBytes = 0;
-  const write: Write = (octets) => {
-    hash.update(octets);
-    writtenBytes += octets.length;
-    return out(octets);
+  const write: Write = (bytes) => {
+    hash.update(bytes);
+    writtenBytes += bytes.length;
+    return out(bytes);
   };
-  const add = (entry: string, octets: Uint8Array): Promise<void> => {
-    const head = headOf({ name: entry, sizeBytes: octets.length, changedAtMs: madeAtMs });
-    return write(Buffer.concat([head, octets, paddingOf(octets.length)]));
+  const add = (entry: string, bytes: Uint8Array): Promise<void> => {
+    const head = headOf({ name: entry, sizeBytes: bytes.length, changedAtMs: madeAtMs });
+    return write(Buffer.concat([head, bytes, paddingOf(bytes.length)]));
   };
   const withdrawn = await writeData(layout, write);
   const files = await writeSettings(settings, add);
@@ -90,10 +90,10 @@ async function writeFile(file: FileHandle, path: string, name: string, write: Wr
   await write(headOf({ name, sizeBytes: before.size, changedAtMs: before.mtimeMs }));
   let isWhole = true;
   for (let at = 0; at < before.size; at += READ_BYTES) {
-    const piece = Buffer.alloc(Math.min(READ_BYTES, before.size - at));
-    const { bytesRead } = await file.read(piece, 0, piece.length, at);
-    isWhole &&= bytesRead === piece.length;
-    await write(piece);
+    const chunk = Buffer.alloc(Math.min(READ_BYTES, before.size - at));
+    const { bytesRead } = await file.read(chunk, 0, chunk.length, at);
+    isWhole &&= bytesRead === chunk.length;
+    await write(chunk);
   }
   const padding = paddingOf(before.size);
   if (padding.length > 0) await write(padding);
@@ -106,7 +106,7 @@ function isStillThere(path: string, before: Stats): boolean {
   return now?.ino === before.ino && now.mtimeMs === before.mtimeMs;
 }
 
-type Add = (entry: string, octets: Uint8Array) => Promise<void>;
+type Add = (entry: string, bytes: Uint8Array) => Promise<void>;
 
 async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifest, 'named' | 'leftOut'>> {
   const named: Manifest['named'] = [];
@@ -116,12 +116,12 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
   for (const { entry, path } of pathsIn(settingsSchema, settings)) {
     if (entry.join('.') === 'data') continue;
     // Under systemd a file may be for the user of one process alone.
-    const octets = NOT_TAKEN.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
-    if (!octets) {
+    const bytes = NOT_TAKEN.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
+    if (!bytes) {
       leftOut.push({ entry: [...entry], path });
       continue;
     }
-    await add(ENTRY.named + named.length, octets);
+    await add(ENTRY.named + named.length, bytes);
     const inData = relative(settings.data, path);
     named.push({ entry: [...entry], path, ...(!inData.startsWith('../') && { inData }) });
   }
@@ -131,12 +131,12 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
 /** Answers its position. */
 async function writeLog({ ledgerSocket }: Layout, add: Add): Promise<string> {
   const ledger = ipcClient(ledgerSocket, tokenFileOf(ledgerSocket));
-  let pieces = 0;
+  let chunks = 0;
   let position = 0n;
   try {
-    await ledger.stream<LogPiece>('copy', null, (piece) => {
-      position = piece.position;
-      return add(ENTRY.log + String(pieces++).padStart(6, '0'), piece.octets);
+    await ledger.stream<LogPiece>('copy', null, (chunk) => {
+      position = chunk.position;
+      return add(ENTRY.log + String(chunks++).padStart(6, '0'), chunk.octets);
     }).done;
   } catch (error) {
     throw new BackupError(`The log could not be read: ${(error as Error).message}. See sealgate status.`);

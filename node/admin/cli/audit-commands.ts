@@ -7,7 +7,7 @@ import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import type { AuditReport } from '#node/admin/audit/verify-export.ts';
 import type { AuditPort, AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { withLedger } from './audit-history.ts';
 import {
   type Command,
@@ -77,7 +77,7 @@ export const auditExport: Command = {
 async function recordExport(context: CommandContext): Promise<void> {
   const { admin, layout, options } = context;
   const reason = String(options.reason ?? '');
-  if (options.operator !== undefined || (await answers({ path: layout.webSocket }))) {
+  if (options.operator !== undefined || (await isListening({ path: layout.webSocket }))) {
     await admin.change('logExport.begin', { reason });
     return;
   }

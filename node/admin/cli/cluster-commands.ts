@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
 import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { startCommandOf } from '#node/platform/runtime/unit.ts';
 import { CommandFailed } from './admin-client.ts';
@@ -161,7 +161,7 @@ export const clusterJoin: Command = {
     const [address] = words;
     const token = address === undefined ? '' : await givenToken(context);
     if (!address || !token) throw new UsageError('the address of a member and a token are needed');
-    if (await answers({ path: layout.ledgerSocket })) {
+    if (await isListening({ path: layout.ledgerSocket })) {
       throw new CommandFailed('The gateway of this data folder runs. Stop it, join, start it again.');
     }
     const joined = await refusedPlainly(joinCluster({ settings, layout, address, token, nowMs: Date.now }));

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
 import { agePrivateKeysIn } from '#node/admin/backup/format/age-file.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import type { ProvedBackup, RestoreOrder } from '#node/admin/backup/restore-backup.ts';
+import type { RestoreRequest, VerifiedBackup } from '#node/admin/backup/restore-backup.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
@@ -113,7 +113,7 @@ async function chosenIn({ options }: CommandContext, store: BackupStore): Promis
   );
 }
 
-function aboutLines({ manifest, signer, proof }: ProvedBackup, order: RestoreOrder): string[] {
+function aboutLines({ manifest, signer, proof }: VerifiedBackup, order: RestoreRequest): string[] {
   const doubt = ': compare this with your notes. Anybody can encrypt a file to your public key.';
   return [
     `Backup of ${manifest.gateway} (${manifest.hostname}), made ${timeText(manifest.madeAtMs)} UTC by Sealgate ${manifest.version}`,
@@ -125,8 +125,8 @@ function aboutLines({ manifest, signer, proof }: ProvedBackup, order: RestoreOrd
   ];
 }
 
-async function tryOnly({ print }: CommandContext, order: RestoreOrder): Promise<void> {
-  const { provedBackup } = await import('#node/admin/backup/restore-backup.ts');
+async function tryOnly({ print }: CommandContext, order: RestoreRequest): Promise<void> {
+  const { verifiedBackup: provedBackup } = await import('#node/admin/backup/restore-backup.ts');
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-restore-'));
   const clear = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   // The folder opens every private key.
@@ -142,7 +142,7 @@ async function tryOnly({ print }: CommandContext, order: RestoreOrder): Promise<
 
 async function restore(
   { layout, settings, options, print }: CommandContext,
-  order: RestoreOrder,
+  order: RestoreRequest,
 ): Promise<void> {
   const { restoreBackup } = await import('#node/admin/backup/restore-backup.ts');
   const settingsFile =

@@ -3,7 +3,7 @@
  * about (node/host/upgrade/); this says on the error channel how far they are, also while the gateway that it asks is itself restarted.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { DrainWay, UpgradeStep } from '#domain/cluster/upgrade.ts';
+import type { DrainMode, UpgradeStep } from '#domain/cluster/upgrade.ts';
 import type {
   UpgradePlan,
   UpgradeRow,
@@ -26,7 +26,7 @@ const POLL_MS = 1000;
 const RESTART_MS = 10 * 60_000; // Twice what the others wait for a gateway, unless they are told otherwise.
 const MODES = ['dry-run', 'follow', 'go-on', 'cancel'];
 
-const DRAINS: Readonly<Record<DrainWay, string>> = {
+const DRAINS: Readonly<Record<DrainMode, string>> = {
   'hand-over': 'gives its mails to the others',
   pause: 'stops accepting mail and keeps the mails that wait',
   none: 'is not drained for this',

@@ -3,7 +3,7 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { besideTryOut } from '#node/partners/webmail/beside-try-out.ts';
 import { newToken } from '#node/partners/webmail/link/pairing.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { type Command, UsageError } from './command.ts';
 import { asOwnerOf } from './guard-root.ts';
 
@@ -14,7 +14,7 @@ export const webmailToken: Command = {
   async run({ settings, layout, options, print }) {
     const { webmail, hostname } = besideTryOut(settings);
     const certificate = asOwnerOf(layout.webmail, () =>
-      readTextIfThere(join(layout.webmail, 'link-certificate.pem')),
+      readTextIfExists(join(layout.webmail, 'link-certificate.pem')),
     );
     if (!webmail || certificate === null)
       throw new UsageError(

@@ -1,11 +1,11 @@
 /** `sealgate witness …`: a third vote on a machine without mail; and the end of an etcd that outlives its gateway. */
 import { setTimeout as wait } from 'node:timers/promises';
-import { certificatesEndMs } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { certificatesExpireAtMs } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { isWitness, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { engineFolder, startOwnEngine } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { etcdFolder, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { joinWitness, WITNESS_CERTIFICATES } from '#node/cluster/membership/join/join-witness.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, timeText, UsageError } from './command.ts';
 import { givenToken } from './given-token.ts';
@@ -47,8 +47,8 @@ export const witnessStart: Command = {
         'This data folder is not of a witness: sealgate witness join, or sealgate start',
       );
     refuseForeignProgram(settings, settings.cluster.etcd.binary);
-    const folder = engineFolder(layout, file.generation);
-    const endMs = certificatesEndMs(layout.cluster, WITNESS_CERTIFICATES) ?? 0;
+    const folder = etcdFolder(layout, file.generation);
+    const endMs = certificatesExpireAtMs(layout.cluster, WITNESS_CERTIFICATES) ?? 0;
     if (endMs - Date.now() < ENDS_SOON_MS) {
       const again = 'sealgate cluster token --role witness, then sealgate witness join here';
       console.error(`the certificates of this witness end ${timeText(endMs)}; renew them: ${again}`);
@@ -56,7 +56,7 @@ export const witnessStart: Command = {
     for (;;) {
       if (runningEtcd(folder) === null) {
         const start = { state: 'existing', members: [{ name: self.node, peerUrl: self.etcdPeer }] } as const;
-        const { pid } = await refusedPlainly(startOwnEngine({ settings, layout }, file, start));
+        const { pid } = await refusedPlainly(startLocalEtcd({ settings, layout }, file, start));
         print({ pid }, [`etcd runs, process ${pid}`]);
       }
       if (options.once) return true;
@@ -71,11 +71,11 @@ export const clusterStopEngine: Command = {
   async run({ layout, print }) {
     const file = readClusterFile(layout);
     if (!file) throw new CommandFailed('This data folder is not of a member of a cluster.');
-    if (await answers({ path: layout.ledgerSocket }))
+    if (await isListening({ path: layout.ledgerSocket }))
       throw new CommandFailed(
         'The gateway of this data folder runs and would start it again. Stop it first.',
       );
-    const stopped = await stopEtcd(engineFolder(layout, file.generation), STOP_MS);
+    const stopped = await stopEtcd(etcdFolder(layout, file.generation), STOP_MS);
     print({ stopped }, [stopped ? 'etcd has ended' : 'no etcd ran']);
     return true;
   },

@@ -10,7 +10,7 @@ import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerCalls } from '#node/storage/ledger/wire.ts';
 
 /** A member of the engine as the engine sees it. */
-export interface EngineMember {
+export interface EtcdMember {
   readonly node: string;
   readonly state: 'voter' | 'learner' | 'starting';
   /** Empty when it does not answer. */
@@ -20,7 +20,7 @@ export interface EngineMember {
 }
 
 /** How much of the log the engine holds. */
-export interface EngineRoom {
+export interface EtcdStorage {
   /** Decimal positions: the last event that it does not hold any more, and the newest one. */
   readonly floor: string;
   readonly head: string;
@@ -34,9 +34,9 @@ export interface EngineRoom {
 }
 
 export interface ClusterDetails {
-  readonly engine: readonly EngineMember[];
+  readonly engine: readonly EtcdMember[];
   /** Null on a gateway that does not vote, and while the engine does not answer. */
-  readonly room: EngineRoom | null;
+  readonly room: EtcdStorage | null;
   /** Where an external engine is; empty when it runs inside the gateways. */
   readonly external: string;
   /** What is wrong now. */

@@ -25,7 +25,7 @@ const LARGE_BYTES = 8 * 1024 * 1024; // Of a snapshot: two copies of it stay beh
 const SENT_MS = 1000;
 const CHECKPOINTS_MAX = 1000; // Of one answer, about 300 octets each.
 
-type Push = (piece: SentPiece) => Promise<void>;
+type Push = (chunk: SentPiece) => Promise<void>;
 
 /** Strangers can cause the question, so one is under way at a time. Who comes meanwhile shares the next: no answer is too old. */
 function shared<T>(ask: () => Promise<T>): () => Promise<T> {
@@ -52,7 +52,7 @@ export function ledgerService(
   return {
     calls: {
       append: ({ batch, expect }: LedgerCalls['append']) => append(batch, expect),
-      read: (asked: LedgerCalls['read']) => readPiece(log, asked),
+      read: (request: LedgerCalls['read']) => readPiece(log, request),
       head: (level: LedgerCalls['head']) => (level === 'quorum' ? quorumHead() : log.head('local')),
       status: () => log.status(),
       identity: () => ({ clusterId, node, publicKey }),
@@ -75,10 +75,10 @@ export function ledgerService(
       ...clusterCalls(cluster, administration),
     },
     streams: {
-      subscribe: (asked: LedgerStreams['subscribe'], push, signal) => pushTail(log, asked, push, signal),
-      readStream: (asked: LedgerStreams['readStream'], push) => pushStream(log, asked, push),
+      subscribe: (request: LedgerStreams['subscribe'], push, signal) => pushTail(log, request, push, signal),
+      readStream: (request: LedgerStreams['readStream'], push) => pushStream(log, request, push),
       async copy(_: LedgerStreams['copy'], push) {
-        for await (const piece of log.copy()) await push(piece);
+        for await (const chunk of log.copy()) await push(chunk);
       },
       'cluster.follow': (_: LedgerStreams['cluster.follow'], push, signal) =>
         pushViews(cluster, push, signal),
@@ -117,10 +117,10 @@ async function readPiece(
   log: LocalLog,
   { from, limit, asRecords }: LedgerCalls['read'],
 ): Promise<SentEvents> {
-  const piece = new Piece(asRecords);
-  if (limit <= 0) return piece.take();
-  for await (const event of log.read(from, from + BigInt(limit) - 1n)) if (piece.add(event)) break;
-  return piece.take();
+  const chunk = new Piece(asRecords);
+  if (limit <= 0) return chunk.take();
+  for await (const event of log.read(from, from + BigInt(limit) - 1n)) if (chunk.add(event)) break;
+  return chunk.take();
 }
 
 async function pushStream(
@@ -128,11 +128,11 @@ async function pushStream(
   { stream, asRecords }: LedgerStreams['readStream'],
   push: Push,
 ): Promise<void> {
-  const piece = new Piece(asRecords);
+  const chunk = new Piece(asRecords);
   for await (const event of log.readStream(stream)) {
-    if (piece.add(event)) await push({ events: piece.take(), caughtUp: false });
+    if (chunk.add(event)) await push({ events: chunk.take(), caughtUp: false });
   }
-  if (piece.events.length > 0) await push({ events: piece.take(), caughtUp: true });
+  if (chunk.events.length > 0) await push({ events: chunk.take(), caughtUp: true });
 }
 
 const LONG_TAIL_EVENTS = 5_000n; // So many leave a hundred megabytes that nobody would collect.
@@ -143,13 +143,13 @@ async function pushTail(
   push: Push,
   signal: AbortSignal,
 ): Promise<void> {
-  const piece = new Piece(asRecords);
-  if (from > log.status().localHead) await push({ events: piece.take(), caughtUp: true });
+  const chunk = new Piece(asRecords);
+  if (from > log.status().localHead) await push({ events: chunk.take(), caughtUp: true });
   let behind = log.status().localHead - from > LONG_TAIL_EVENTS;
   const subscription = log.subscribe(from, async (event) => {
-    const full = piece.add(event);
+    const full = chunk.add(event);
     const caughtUp = event.position === log.status().localHead;
-    if (full || caughtUp) await push({ events: piece.take(), caughtUp });
+    if (full || caughtUp) await push({ events: chunk.take(), caughtUp });
     if (!caughtUp || !behind) return;
     behind = false;
     collectGarbage();

@@ -7,7 +7,7 @@
  */
 import type { LocalLog } from '#consensus/local-log.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
-import { brokenJoin } from '#node/cluster/membership/join/pending-join.ts';
+import { interruptedJoin } from '#node/cluster/membership/join/pending-join.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
@@ -22,7 +22,7 @@ const REOPEN_AFTER_MS = 500; // What asked for it is answered first; several rea
 
 export const start: StartProcess = async (context) => {
   const { log, layout, settings } = context;
-  if (brokenJoin(layout)) {
+  if (interruptedJoin(layout)) {
     throw new Error('a join to a cluster broke off: run sealgate cluster join again, with the same token');
   }
   if (isWitness(layout)) {
@@ -87,11 +87,11 @@ export const start: StartProcess = async (context) => {
 
 /** Says once, and again when it changes, why the log takes no appends. */
 function watchStatus(events: LocalLog, log: Log): NodeJS.Timeout {
-  let told = '';
-  const look = (): void => {
+  let lastReason = '';
+  const check = (): void => {
     const { reason, damagedAt } = events.status();
-    if (reason === told) return;
-    told = reason;
+    if (reason === lastReason) return;
+    lastReason = reason;
     if (reason === '') log.info('event log takes appends again');
     else
       log.error(
@@ -99,8 +99,8 @@ function watchStatus(events: LocalLog, log: Log): NodeJS.Timeout {
         'event log takes no appends',
       );
   };
-  look();
-  return setInterval(look, STATUS_EVERY_MS).unref();
+  check();
+  return setInterval(check, STATUS_EVERY_MS).unref();
 }
 
 function scrubRegularly(events: LocalLog, log: Log): { stop(): void } {
@@ -111,8 +111,8 @@ function scrubRegularly(events: LocalLog, log: Log): { stop(): void } {
   };
   const run = async (): Promise<void> => {
     try {
-      const { checkedTo, damage, mended } = await events.scrub({ unhurried: true });
-      if (mended) log.warn({ notice: mended }, 'event log: found and mended by the scrub');
+      const { checkedTo, damage, mended: repaired } = await events.scrub({ unhurried: true });
+      if (repaired) log.warn({ notice: repaired }, 'event log: found and mended by the scrub');
       if (!damage) log.info({ checkedTo: String(checkedTo) }, 'event log scrubbed, all is whole');
     } catch (error) {
       if (!stopped) log.warn({ error: (error as Error).message }, 'scrub of the event log was interrupted');

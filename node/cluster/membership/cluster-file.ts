@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 export const knownMember = z.strictObject({
@@ -78,7 +78,7 @@ export type ClusterFile = z.infer<typeof clusterFileSchema>;
 
 /** Null on a gateway of its own. Throws when it is there and cannot be read: never a reason to go on alone. */
 export function readClusterFile({ clusterFile }: Pick<Layout, 'clusterFile'>): ClusterFile | null {
-  const text = readTextIfThere(clusterFile);
+  const text = readTextIfExists(clusterFile);
   if (text === null) return null;
   try {
     return clusterFileSchema.parse(JSON.parse(text));

@@ -5,7 +5,7 @@
 
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readmitRequestSchema } from '#node/cluster/membership/readmit-protocol.ts';
-import { jsonAnswer, jsonBody, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonBody, jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const BODY_BYTES_MAX = 64 * 1024; // Four public keys.
@@ -19,7 +19,7 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
       async handle({ query }) {
         const { generation, self, former } = await cluster.view();
         const removed = former.some(({ node }) => node === query.get('about'));
-        return jsonAnswer({ generation, node: self, removed });
+        return jsonReply({ generation, node: self, removed });
       },
     },
     {
@@ -29,9 +29,9 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
         const request = readmitRequestSchema.safeParse(await jsonBody(body, BODY_BYTES_MAX));
         if (!request.success) return { status: 400 };
         const readmission = await cluster.readmit(from, request.data);
-        if (readmission.kind === 'refused') return jsonAnswer(readmission, 503);
+        if (readmission.kind === 'refused') return jsonReply(readmission, 503);
         log.info({ member: from, onChain: readmission.onChain }, 'a member goes on in this generation');
-        return jsonAnswer({ answer: readmission.answer, onChain: readmission.onChain });
+        return jsonReply({ answer: readmission.answer, onChain: readmission.onChain });
       },
     },
   ];

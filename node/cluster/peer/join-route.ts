@@ -11,7 +11,7 @@ import {
   type JoinRefusal,
   joinRequestSchema,
 } from '#node/cluster/membership/join-protocol.ts';
-import { jsonAnswer, jsonBody, type PeerAnswer, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonBody, jsonReply, type PeerReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const JOINS_MAX = 8;
@@ -32,7 +32,7 @@ export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, log: Log): Peer
         const admission = await cluster.admit(request.data);
         if (admission.kind === 'admitted') {
           log.info({ member: request.data.node, role: admission.answer.role }, 'a member was admitted');
-          return jsonAnswer(admission.answer);
+          return jsonReply(admission.answer);
         }
         log.warn({ member: request.data.node, refusal: admission.refusal }, 'a member was not admitted');
         if (admission.refusal === 'wrong-token') await wait(WRONG_MS);
@@ -44,6 +44,6 @@ export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, log: Log): Peer
   };
 }
 
-function refusal(word: JoinRefusal, detail = ''): PeerAnswer {
-  return jsonAnswer({ refusal: word, detail }, 403);
+function refusal(word: JoinRefusal, detail = ''): PeerReply {
+  return jsonReply({ refusal: word, detail }, 403);
 }

@@ -9,14 +9,14 @@ import { UNCOPIED_TIMEOUT_MS, type Uncopied } from '#node/cluster/shadow/uncopie
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import { ASK_OTHERS_MS, type OthersCalls } from './others-wire.ts';
+import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
 
 const MORE_MS = 500; // `peer` itself may be away.
 
 export interface OthersClient {
   /** `withinMs`: instead of ASK_OTHERS_MS. */
-  trace(node: string, question: string, withinMs?: number): Promise<string | null>;
-  waiting(node: string, question: string, withinMs: number): Promise<string | null>;
+  trace(node: string, query: string, withinMs?: number): Promise<string | null>;
+  waiting(node: string, query: string, withinMs: number): Promise<string | null>;
   drain(node: string): Promise<DrainState | null>;
   uncopied(node: string): Promise<Uncopied | null>;
   close(): void;
@@ -25,24 +25,28 @@ export interface OthersClient {
 export function othersClient(layout: Layout): OthersClient {
   const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
   return {
-    trace: (node, question, withinMs = ASK_OTHERS_MS) =>
-      inTime(ipc.call('trace', { node, question, withinMs } satisfies OthersCalls['trace']), withinMs),
-    waiting: (node, question, withinMs) =>
-      inTime(ipc.call('waiting', { node, question, withinMs } satisfies OthersCalls['waiting']), withinMs),
-    drain: (node) => inTime(ipc.call('drain', { node } satisfies OthersCalls['drain']), ASK_OTHERS_MS),
+    trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>
+      inTime(ipc.call('trace', { node, question: query, withinMs } satisfies OthersCalls['trace']), withinMs),
+    waiting: (node, query, withinMs) =>
+      inTime(
+        ipc.call('waiting', { node, question: query, withinMs } satisfies OthersCalls['waiting']),
+        withinMs,
+      ),
+    drain: (node) =>
+      inTime(ipc.call('drain', { node } satisfies OthersCalls['drain']), PEER_QUERY_TIMEOUT_MS),
     uncopied: (node) =>
       inTime(ipc.call('uncopied', { node } satisfies OthersCalls['uncopied']), UNCOPIED_TIMEOUT_MS),
     close: () => ipc.close(),
   };
 }
 
-async function inTime<T>(asked: Promise<T | null>, limitMs: number): Promise<T | null> {
+async function inTime<T>(request: Promise<T | null>, limitMs: number): Promise<T | null> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<null>((resolve) => {
     timer = setTimeout(resolve, limitMs + MORE_MS, null);
   });
   try {
-    return await Promise.race([asked.catch(() => null), late]);
+    return await Promise.race([request.catch(() => null), late]);
   } finally {
     clearTimeout(timer);
   }

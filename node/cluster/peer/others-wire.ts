@@ -2,10 +2,10 @@
 import type { AskGateways } from '#node/pki/keys/resident-port.ts';
 
 /** A question to another gateway about traces: a page that is read must not wait long for one that is gone. */
-export const ASK_OTHERS_MS = 3000;
+export const PEER_QUERY_TIMEOUT_MS = 3000;
 
 /** What is done there is recorded first, which takes a majority. */
-export const ACT_THERE_MS = 10_000;
+export const PEER_ACTION_TIMEOUT_MS = 10_000;
 
 export interface OthersCalls {
   /** JSON out, JSON back (node/admin/features/mail/messages/trace-question.ts); null when that gateway did not answer. */

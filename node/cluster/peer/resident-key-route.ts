@@ -6,7 +6,7 @@
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonAnswer, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonReply, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import { type AskGateways, answerMs, type ResidentAnswer } from '#node/pki/keys/resident-port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -31,17 +31,17 @@ export function residentKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): Re
       method: 'POST',
       prefix: 'resident-key',
       async handle({ from, body }) {
-        if (underWay >= UNDER_WAY_MAX) return jsonAnswer({ code: 'unavailable', message: 'too busy' }, 409);
+        if (underWay >= UNDER_WAY_MAX) return jsonReply({ code: 'unavailable', message: 'too busy' }, 409);
         underWay += 1;
         try {
-          const octets = await wholeBody(body, BODY_BYTES_MAX);
-          const operation = octets && messageIn(octets);
+          const bytes = await wholeBody(body, BODY_BYTES_MAX);
+          const operation = bytes && messageIn(bytes);
           if (!operation) return { status: 400 };
-          const answer = await keys.call<ResidentAnswer>('operateFor', { gateway: from, operation });
-          return { status: 200, body: encodeFrame({ answer }) };
+          const response = await keys.call<ResidentAnswer>('operateFor', { gateway: from, operation });
+          return { status: 200, body: encodeFrame({ answer: response }) };
         } catch (error) {
           const { code, message } = error as Error & { readonly code?: string };
-          return jsonAnswer({ code: code === 'disconnected' ? 'unavailable' : code, message }, 409);
+          return jsonReply({ code: code === 'disconnected' ? 'unavailable' : code, message }, 409);
         } finally {
           underWay -= 1;
         }
@@ -72,20 +72,20 @@ export async function askResidentKey(
   { gateways, operation }: AskGateways,
 ): Promise<ResidentAnswer> {
   const untilMs = performance.now() + answerMs(operation);
-  const asked = gateways === null ? members : members.filter((node) => gateways.includes(node));
+  const request = gateways === null ? members : members.filter((node) => gateways.includes(node));
   const body = encodeFrame(operation);
   const reasons: string[] = [];
   let lacking = 0; // Modules that cannot do it with this key: another one may.
-  for (const [index, node] of asked.entries()) {
+  for (const [index, node] of request.entries()) {
     // One that hangs leaves time for the others.
-    const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (asked.length - index)));
+    const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (request.length - index)));
     try {
-      const answer = await client.request(node, { method: 'POST', path: '/resident-key', body, timeoutMs });
-      if (answer.status === 200) return (messageIn(answer.body) as { answer: ResidentAnswer }).answer;
-      const { code, message } = answer.status === 409 ? JSON.parse(answer.body.toString('utf8')) : {};
+      const response = await client.request(node, { method: 'POST', path: '/resident-key', body, timeoutMs });
+      if (response.status === 200) return (messageIn(response.body) as { answer: ResidentAnswer }).answer;
+      const { code, message } = response.status === 409 ? JSON.parse(response.body.toString('utf8')) : {};
       if (code === 'wrong-key-type') lacking += 1;
-      if (code === 'malformed' || lacking === asked.length) throw new KeysError(code, message);
-      reasons.push(`${node}: ${message ?? `status ${answer.status}`}`); // 404: an older version.
+      if (code === 'malformed' || lacking === request.length) throw new KeysError(code, message);
+      reasons.push(`${node}: ${message ?? `status ${response.status}`}`); // 404: an older version.
     } catch (error) {
       if (error instanceof KeysError) throw error;
       reasons.push(`${node}: ${(error as Error).message}`);
@@ -96,12 +96,12 @@ export async function askResidentKey(
 }
 
 /** Null for what is no frame. */
-function messageIn(octets: Buffer): unknown {
+function messageIn(bytes: Buffer): unknown {
   let found: unknown = null;
   try {
     frameReader((message) => {
       found = message;
-    })(octets);
+    })(bytes);
   } catch {
     return null;
   }

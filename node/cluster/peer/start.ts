@@ -12,9 +12,9 @@ import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { segmentsRoute } from '#node/cluster/membership/generation/log-segments.ts';
 import { peerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { peerServer } from '#node/cluster/peer/link/peer-server.ts';
-import { askDrain } from '#node/cluster/shadow/drain-protocol.ts';
+import { requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
 import { startShadow } from '#node/cluster/shadow/start-shadow.ts';
-import { askUncopied } from '#node/cluster/shadow/uncopied.ts';
+import { fetchUncopied } from '#node/cluster/shadow/uncopied.ts';
 import { pushTraces } from '#node/cluster/trace-replication/push-traces.ts';
 import { traceCopies } from '#node/cluster/trace-replication/trace-copies.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
@@ -27,8 +27,8 @@ import { generationRoutes } from './generation-routes.ts';
 import { joinRoute } from './join-route.ts';
 import type { OthersCalls } from './others-wire.ts';
 import { askResidentKey, gatewaysToAsk, residentKeyRoute } from './resident-key-route.ts';
-import { askTrace, traceQuestions } from './trace-routes.ts';
-import { askWaiting, waitingQuestions } from './waiting-routes.ts';
+import { requestTrace, traceRoute } from './trace-routes.ts';
+import { requestWaiting, waitingRoute } from './waiting-routes.ts';
 
 const RENEWED_POLL_MS = 2000; // As often as `ledger` looks whether its certificates are to be renewed.
 
@@ -51,17 +51,17 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const shadow = shutdown.add(await startShadow({ settings, layout, log, cluster, ledger, client }));
   const copies = shutdown.add(traceCopies(layout.traceCopies));
   const pushing = pushTraces({ folder: layout.trace, client, view: current, log });
-  const questions = shutdown.add(traceQuestions(layout));
-  const waiting = shutdown.add(waitingQuestions(layout));
+  const questions = shutdown.add(traceRoute(layout));
+  const waiting = shutdown.add(waitingRoute(layout));
   const residentKeys = shutdown.add(residentKeyRoute(layout));
   const others = await ipcServer(layout.othersSocket, {
     calls: {
-      trace: (asked: OthersCalls['trace']) => askTrace(client, asked),
-      waiting: (asked: OthersCalls['waiting']) => askWaiting(client, asked),
-      drain: ({ node }: OthersCalls['drain']) => askDrain(client, node),
-      uncopied: ({ node }: OthersCalls['uncopied']) => askUncopied(client, node),
-      residentKey: (asked: OthersCalls['residentKey']) =>
-        askResidentKey(client, gatewaysToAsk(current()), asked),
+      trace: (request: OthersCalls['trace']) => requestTrace(client, request),
+      waiting: (request: OthersCalls['waiting']) => requestWaiting(client, request),
+      drain: ({ node }: OthersCalls['drain']) => requestDrain(client, node),
+      uncopied: ({ node }: OthersCalls['uncopied']) => fetchUncopied(client, node),
+      residentKey: (request: OthersCalls['residentKey']) =>
+        askResidentKey(client, gatewaysToAsk(current()), request),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });

@@ -8,28 +8,28 @@ import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import { ASK_OTHERS_MS, type OthersCalls } from './others-wire.ts';
+import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-wire.ts';
 
 const QUESTION_CHARS_MAX = 32 * 1024; // A hundred ids.
 
-export interface TraceQuestions {
+export interface TraceRoute {
   readonly route: PeerRoute;
   close(): void;
 }
 
-export function traceQuestions(layout: Layout): TraceQuestions {
+export function traceRoute(layout: Layout): TraceRoute {
   const web = ipcClient(layout.traceSocket, tokenFileOf(layout.traceSocket));
   return {
     route: {
       method: 'GET',
       prefix: 'trace',
       async handle({ query }) {
-        const question = query.get('q') ?? '';
-        if (question === '' || question.length > QUESTION_CHARS_MAX) return { status: 400 };
+        const request = query.get('q') ?? '';
+        if (request === '' || request.length > QUESTION_CHARS_MAX) return { status: 400 };
         try {
-          const answer = await web.call<string>('answer', { question });
+          const response = await web.call<string>('answer', { question: request });
           const headers = { 'content-type': 'application/json' };
-          return { status: 200, headers, body: Buffer.from(answer) };
+          return { status: 200, headers, body: Buffer.from(response) };
         } catch {
           return { status: 503 }; // `web` is starting, or does not understand a later version's question.
         }
@@ -39,14 +39,14 @@ export function traceQuestions(layout: Layout): TraceQuestions {
   };
 }
 
-export async function askTrace(
+export async function requestTrace(
   client: Pick<PeerClient, 'request'>,
-  { node, question, withinMs = ASK_OTHERS_MS }: OthersCalls['trace'],
+  { node, question: query, withinMs = PEER_QUERY_TIMEOUT_MS }: OthersCalls['trace'],
 ): Promise<string | null> {
   try {
     const { status, body } = await client.request(node, {
       method: 'GET',
-      path: `/trace?q=${encodeURIComponent(question)}`,
+      path: `/trace?q=${encodeURIComponent(query)}`,
       timeoutMs: withinMs,
     });
     return status === 200 ? body.toString('utf8') : null;

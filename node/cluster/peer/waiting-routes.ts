@@ -4,30 +4,30 @@
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonAnswer, jsonBody, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonBody, jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { OthersCalls } from './others-wire.ts';
 
-const QUESTION_BYTES_MAX = 16 * 1024;
+const REQUEST_BYTES_MAX = 16 * 1024;
 
-export interface WaitingQuestions {
+export interface WaitingRoute {
   readonly route: PeerRoute;
   close(): void;
 }
 
-export function waitingQuestions(layout: Layout): WaitingQuestions {
+export function waitingRoute(layout: Layout): WaitingRoute {
   const web = ipcClient(layout.traceSocket, tokenFileOf(layout.traceSocket));
   return {
     route: {
       method: 'POST',
       prefix: 'waiting',
       async handle({ body }) {
-        const question = await jsonBody(body, QUESTION_BYTES_MAX);
-        if (question === null) return { status: 400 };
+        const query = await jsonBody(body, REQUEST_BYTES_MAX);
+        if (query === null) return { status: 400 };
         try {
-          return jsonAnswer(await web.call('waiting', { question }));
+          return jsonReply(await web.call('waiting', { question: query }));
         } catch {
           return { status: 503 }; // `web` is starting, or does not understand a later version's question.
         }
@@ -37,15 +37,15 @@ export function waitingQuestions(layout: Layout): WaitingQuestions {
   };
 }
 
-export async function askWaiting(
+export async function requestWaiting(
   client: Pick<PeerClient, 'request'>,
-  { node, question, withinMs }: OthersCalls['waiting'],
+  { node, question: query, withinMs }: OthersCalls['waiting'],
 ): Promise<string | null> {
   try {
     const { status, body } = await client.request(node, {
       method: 'POST',
       path: '/waiting',
-      body: Buffer.from(question),
+      body: Buffer.from(query),
       timeoutMs: withinMs,
     });
     return status === 200 ? body.toString('utf8') : null;

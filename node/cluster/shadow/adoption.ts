@@ -18,10 +18,10 @@ import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import type { CopyStore } from './copy-store.ts';
 import { writeDone } from './done-recipients.ts';
 import type { Admission } from './leftovers.ts';
-import type { OperatorActs } from './operator-actions.ts';
+import type { OperatorActions } from './operator-actions.ts';
 import type { OwnerNotes } from './owner-notes.ts';
 import type { Progress } from './shadow-protocol.ts';
-import type { SpoolStand } from './takeover.ts';
+import type { SpoolState } from './takeover.ts';
 
 const AT_ONCE = 200; // Mails between two syncs.
 const ADMIT_TRIES = 25; // Of a handover; with the pauses, half of the time that the owner waits for its answer.
@@ -48,15 +48,15 @@ export interface AdoptionPorts {
     copyEpoch: number,
   ) => Promise<Grant | null>;
   readonly admit: (ids: readonly string[]) => Promise<Admission>;
-  readonly actsOn: (id: string) => Promise<OperatorActs>;
+  readonly actsOn: (id: string) => Promise<OperatorActions>;
   /** They are own mails from now on, without a copy. Said before the line sees them, which is quick to be done with one. */
-  readonly onAdopting: (mails: readonly Progress[]) => void;
+  readonly onAdopting: (messages: readonly Progress[]) => void;
   readonly log: Log;
 }
 
 export interface Adoption {
   /** What is held of this epoch, as far as it is this gateway's to adopt. */
-  adopt(owner: string, epoch: number, stand: SpoolStand): Promise<void>;
+  adopt(owner: string, epoch: number, state: SpoolState): Promise<void>;
   /** These alone, of whatever epoch; gives those that are this gateway's now. */
   take(owner: string, ids: readonly string[]): Promise<string[]>;
   close(): Promise<void>;
@@ -102,7 +102,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
       const batch = ids.slice(at, at + AT_ONCE);
       await notes.noteAdopted(batch, claim, ports.self());
       const acts = await Promise.all(batch.map(ports.actsOn));
-      const mails = batch.map((spoolId, n): Progress => {
+      const messages = batch.map((spoolId, n): Progress => {
         const { recipients = [], left = [] } = notes.progressOf(spoolId) ?? {};
         const { deleted, deletedQueueIds, released } = acts[n]!;
         return {
@@ -111,15 +111,16 @@ export function adoption(ports: AdoptionPorts): Adoption {
           left: [...left, ...deletedQueueIds, ...released],
         };
       });
-      ports.onAdopting(mails);
-      for (const [n, mail] of mails.entries()) {
+      ports.onAdopting(messages);
+      for (const [n, message] of messages.entries()) {
         const { bounced } = acts[n]!;
-        if (mail.recipients.length + mail.left.length + bounced.length > 0) writeDone(layout, mail, bounced);
+        if (message.recipients.length + message.left.length + bounced.length > 0)
+          writeDone(layout, message, bounced);
         store.moveOut(
           owner,
           epoch,
-          mail.spoolId,
-          join(layout.spoolReady, `${mail.spoolId}${SPOOL_FILE_SUFFIX}`),
+          message.spoolId,
+          join(layout.spoolReady, `${message.spoolId}${SPOOL_FILE_SUFFIX}`),
         );
       }
       await (await ready).sync();
@@ -129,25 +130,25 @@ export function adoption(ports: AdoptionPorts): Adoption {
   }
 
   /** The copies of this epoch that are this gateway's now; the others' copies are removed. */
-  async function decided(owner: string, epoch: number, stand: SpoolStand): Promise<readonly string[]> {
+  async function decided(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
     const held = [...heldOf(owner, epoch)];
     const notes = notesOf(owner);
     const own = held.filter((id) => notes.adopterOf(id) === ports.self());
     const open = held.filter((id) => notes.adopterOf(id) === null);
-    if (open.length === 0 || stand.owner === owner) return own;
-    if (stand.owner === ports.self()) return [...own, ...open];
-    const grant = await ports.askGrant(stand.owner, owner, stand.epoch, open, epoch);
+    if (open.length === 0 || state.owner === owner) return own;
+    if (state.owner === ports.self()) return [...own, ...open];
+    const grant = await ports.askGrant(state.owner, owner, state.epoch, open, epoch);
     if (grant === null) return own;
     await store.discard(owner, grant.taken);
     return [...own, ...grant.granted];
   }
 
   return {
-    async adopt(owner, epoch, stand) {
-      const ids = await decided(owner, epoch, stand);
+    async adopt(owner, epoch, state) {
+      const ids = await decided(owner, epoch, state);
       if (ids.length === 0) return;
-      const mails = await serially(() => moveAdmitted(owner, epoch, ids, stand.epoch));
-      if (mails > 0) log.warn({ owner, epoch, mails }, 'mails of another gateway adopted');
+      const messages = await serially(() => moveAdmitted(owner, epoch, ids, state.epoch));
+      if (messages > 0) log.warn({ owner, epoch, mails: messages }, 'mails of another gateway adopted');
     },
     take: (owner, ids) =>
       serially(async () => {

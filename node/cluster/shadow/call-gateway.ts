@@ -7,12 +7,12 @@ import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { claimedAnswerSchema, IDS_MAX } from './shadow-protocol.ts';
 import { ASK_MS } from './timing.ts';
 
-export async function ask<T>(
+export async function callGateway<T>(
   client: Pick<PeerClient, 'request'>,
   node: string,
   what: string,
   body: object,
-  answer: z.ZodType<T>,
+  response: z.ZodType<T>,
   onDeposed: (epoch: number, owner: string) => void = () => {},
 ): Promise<T | null> {
   try {
@@ -27,7 +27,7 @@ export async function ask<T>(
     const claimed = status === 409 ? claimedAnswerSchema.safeParse(value) : null;
     if (claimed?.success) onDeposed(claimed.data.epoch, claimed.data.owner);
     if (status === 409) return null;
-    const checked = answer.safeParse(value);
+    const checked = response.safeParse(value);
     return checked.success ? checked.data : null;
   } catch {
     return null;
@@ -35,15 +35,15 @@ export async function ask<T>(
 }
 
 /** The same question about many ids; null when one piece of it was not answered. */
-export async function askInPieces<T>(
+export async function callInBatches<T>(
   ids: readonly string[],
-  askPiece: (piece: readonly string[]) => Promise<readonly T[] | null>,
+  askPiece: (chunk: readonly string[]) => Promise<readonly T[] | null>,
 ): Promise<T[] | null> {
   const all: T[] = [];
   for (let at = 0; at < ids.length; at += IDS_MAX) {
-    const answer = await askPiece(ids.slice(at, at + IDS_MAX));
-    if (answer === null) return null;
-    all.push(...answer);
+    const response = await askPiece(ids.slice(at, at + IDS_MAX));
+    if (response === null) return null;
+    all.push(...response);
   }
   return all;
 }

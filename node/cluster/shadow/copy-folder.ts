@@ -58,10 +58,10 @@ export class CopyFolder {
   }
 
   /** The same of octets that are too many to be held at once. */
-  async streamedDraftOf(pieces: AsyncIterable<Buffer>): Promise<string> {
+  async streamedDraftOf(chunks: AsyncIterable<Buffer>): Promise<string> {
     const path = this.#newDraft();
     try {
-      await writeStreamed(path, pieces);
+      await writeStreamed(path, chunks);
     } catch (error) {
       rmSync(path, { force: true });
       throw error;
@@ -147,16 +147,16 @@ async function writtenOver(path: string, bytes: Buffer): Promise<boolean> {
 async function writeStreamed(path: string, body: AsyncIterable<Buffer>): Promise<void> {
   const file = await open(path, 'wx', FILE_MODE);
   try {
-    let pieces: Buffer[] = [];
+    let chunks: Buffer[] = [];
     let bytes = 0;
     const flush = async (): Promise<void> => {
-      if (bytes > 0) await file.writeFile(Buffer.concat(pieces));
-      pieces = [];
+      if (bytes > 0) await file.writeFile(Buffer.concat(chunks));
+      chunks = [];
       bytes = 0;
     };
-    for await (const piece of body) {
-      pieces.push(piece);
-      bytes += piece.length;
+    for await (const chunk of body) {
+      chunks.push(chunk);
+      bytes += chunk.length;
       if (bytes >= WRITE_BYTES) await flush();
     }
     await flush();

@@ -37,7 +37,7 @@ export interface CopyMakerPorts {
   readonly onDeposed: (epoch: number, owner: string) => void;
 }
 
-export type CopyEnd = { readonly holder: string | null } | 'deposed';
+export type CopyResult = { readonly holder: string | null } | 'deposed';
 
 /**
  * `require` and `prefer`: a sender waits, and holders are tried until the time is over; with `prefer` only while one of them
@@ -51,7 +51,7 @@ export interface CopyMaker {
     sizeBytes: number,
     body: () => Uint8Array | Readable,
     purpose: CopyPurpose,
-  ): Promise<CopyEnd>;
+  ): Promise<CopyResult>;
   /** True when there is anyone to ask now. */
   canCopy(): boolean;
 }
@@ -90,14 +90,14 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
     const epoch = ports.epoch();
     if (epoch === null) return 'rejected';
     try {
-      const answer = await request({ ...copy, epoch, body: body() });
-      if (answer.status === 204) return ports.epoch() === epoch ? 'copied' : 'deposed';
-      if (answer.status === STILL_HERE) return 'still-there';
-      if (answer.status === 409) {
-        const stand = claimedAnswerSchema.safeParse(JSON.parse(answer.body.toString('utf8')));
-        if (stand.success) ports.onDeposed(stand.data.epoch, stand.data.owner);
+      const response = await request({ ...copy, epoch, body: body() });
+      if (response.status === 204) return ports.epoch() === epoch ? 'copied' : 'deposed';
+      if (response.status === STILL_HERE) return 'still-there';
+      if (response.status === 409) {
+        const state = claimedAnswerSchema.safeParse(JSON.parse(response.body.toString('utf8')));
+        if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
       }
-      return answer.status === 500 ? 'failed' : 'rejected'; // A fault there can come after the copy.
+      return response.status === 500 ? 'failed' : 'rejected'; // A fault there can come after the copy.
     } catch (error) {
       if (!isPeerError(error)) throw error;
       return 'silent';
@@ -116,17 +116,17 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
       const forSizeMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
       const endNs = after(COPY_MS + forSizeMs);
       const leftMs = (): number => Number((endNs - nowNs()) / MS);
-      const asked = new Set<string>();
+      const request = new Set<string>();
       while (leftMs() > 0) {
         const holders = candidates(purpose).filter((one) => !isPostponed(one, spoolId));
-        const node = holders.find((one) => !asked.has(one) && !ports.isDiscarding(one, spoolId));
+        const node = holders.find((one) => !request.has(one) && !ports.isDiscarding(one, spoolId));
         if (node === undefined) {
           if (purpose === 'repair' || (purpose === 'prefer' && holders.length === 0)) break;
-          asked.clear();
+          request.clear();
           await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
           continue;
         }
-        asked.add(node);
+        request.add(node);
         const beganNs = nowNs();
         const timeoutMs = Math.min(HOLDER_MS + forSizeMs, leftMs());
         const end = await put({ node, spoolId, sizeBytes, timeoutMs, isOwned: purpose === 'repair' }, body);

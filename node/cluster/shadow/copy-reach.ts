@@ -26,9 +26,9 @@ export function copyReach(ports: {
   let asking = false;
 
   async function ask(nodes: readonly string[]): Promise<void> {
-    const question = { method: 'GET', path: '/generation', timeoutMs: ASK_MS };
+    const query = { method: 'GET', path: '/generation', timeoutMs: ASK_MS };
     const there = nodes.map((node) =>
-      ports.client.request(node, question).then(
+      ports.client.request(node, query).then(
         ({ status }) => status === 200,
         () => false,
       ),

@@ -35,7 +35,7 @@ export type CopyResponse = Pick<PeerResponse, 'status' | 'body'>;
 interface Waiting {
   readonly copy: CopyRequest;
   readonly bytes: Uint8Array;
-  resolve(answer: CopyResponse | Promise<CopyResponse>): void;
+  resolve(response: CopyResponse | Promise<CopyResponse>): void;
 }
 
 /** To one holder under one epoch. */
@@ -76,21 +76,21 @@ export function copyRequests(
     const { node, epoch } = group[0]!.copy;
     const body = Buffer.concat(group.map(({ bytes }) => bytes));
     const copies = group.map(({ copy, bytes }) => `${copy.spoolId} ${bytes.length}`).join(',');
-    const answer = await client.request(node, {
+    const response = await client.request(node, {
       method: 'POST',
       path: '/shadow/copies',
       headers: { [EPOCH_HEADER]: String(epoch), [COPIES_HEADER]: copies },
       body,
       timeoutMs: HOLDER_MS + Math.ceil(body.length / COPY_BYTES_PER_MS),
     });
-    if (answer.status === 404) {
+    if (response.status === 404) {
       olderUntilMs.set(node, performance.now() + OLDER_MS);
       return group.map(({ copy }) => alone(copy));
     }
-    if (answer.status !== 204) return group.map(() => answer);
-    const statuses = (answer.headers[STATUSES_HEADER] ?? '').split(',').map(Number);
+    if (response.status !== 204) return group.map(() => response);
+    const statuses = (response.headers[STATUSES_HEADER] ?? '').split(',').map(Number);
     // 500 is a fault there: the copy may be held or not.
-    return group.map((_, n) => ({ status: statuses[n] || 500, body: answer.body }));
+    return group.map((_, n) => ({ status: statuses[n] || 500, body: response.body }));
   }
 
   function send(key: string, line: Line): void {

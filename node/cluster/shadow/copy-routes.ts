@@ -7,8 +7,8 @@
 import type { Readable } from 'node:stream';
 import type { z } from 'zod';
 import {
-  jsonAnswer,
-  type PeerAnswer,
+  jsonReply,
+  type PeerReply,
   type PeerRequest,
   type PeerRoute,
   wholeBody,
@@ -54,17 +54,17 @@ export interface CopyRoutesPorts {
   readonly onRestored: () => void;
 }
 
-const NO_CONTENT: PeerAnswer = { status: 204 };
+const NO_CONTENT: PeerReply = { status: 204 };
 
 export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   const { store, notesOf, takeover, promises, adoption } = ports;
 
-  function refusal(owner: string, epoch: number): PeerAnswer | null {
-    const stand = takeover.refusalOf(owner, epoch);
-    return stand === null ? null : jsonAnswer(stand, 409);
+  function refusal(owner: string, epoch: number): PeerReply | null {
+    const state = takeover.refusalOf(owner, epoch);
+    return state === null ? null : jsonReply(state, 409);
   }
 
-  async function put(request: PeerRequest): Promise<PeerAnswer> {
+  async function put(request: PeerRequest): Promise<PeerReply> {
     const [id = ''] = request.path;
     const epoch = numberIn(request, EPOCH_HEADER);
     const sizeBytes = numberIn(request, SIZE_HEADER);
@@ -75,7 +75,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     return { status: await hold(request.from, epoch, id, request.body, sizeBytes) };
   }
 
-  async function putAll(request: PeerRequest): Promise<PeerAnswer> {
+  async function putAll(request: PeerRequest): Promise<PeerReply> {
     const epoch = numberIn(request, EPOCH_HEADER);
     const copies = copiesIn(request);
     if (epoch === null || copies === null) return { status: 400 };
@@ -118,7 +118,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   async function adoptedOf(
     owner: string,
     { since, epoch, ids }: z.infer<typeof adoptedSchema>,
-  ): Promise<PeerAnswer> {
+  ): Promise<PeerReply> {
     const notes = notesOf(owner);
     askedUnder.set(owner, epoch);
     const held = new Set<string>();
@@ -129,7 +129,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const byNode = Map.groupBy(adopted, (id) => notes.adopterOf(id) ?? '');
     byNode.delete(ports.self());
     const granted = [...byNode].map(([node, its]) => ({ node, ids: its }));
-    return jsonAnswer({ ids: adopted, claimants: notes.claimantsSince(since), granted });
+    return jsonReply({ ids: adopted, claimants: notes.claimantsSince(since), granted });
   }
 
   /** 503: this gateway has not the say about these mails, or not any more. */
@@ -137,9 +137,9 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     holder: string,
     { of, epoch, ids }: z.infer<typeof grantSchema>,
     copyEpoch: number,
-  ): Promise<PeerAnswer> {
-    const stand = takeover.standOf(of);
-    const isMine = stand !== null && stand.owner === ports.self() && stand.epoch === epoch;
+  ): Promise<PeerReply> {
+    const state = takeover.standOf(of);
+    const isMine = state !== null && state.owner === ports.self() && state.epoch === epoch;
     if (!isMine || (askedUnder.get(of) ?? 0) > epoch) return { status: 503 };
     const notes = notesOf(of);
     const held = new Set<string>();
@@ -149,16 +149,16 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     );
     await notes.noteAdopted(granted, epoch, holder, copyEpoch);
     const given = new Set(granted);
-    return jsonAnswer({ granted, taken: ids.filter((id) => !given.has(id)) });
+    return jsonReply({ granted, taken: ids.filter((id) => !given.has(id)) });
   }
 
   /** 503 until the takeover has dealt with all copies of these messages here. */
-  async function takenOver({ of, since, ids }: z.infer<typeof takenOverSchema>): Promise<PeerAnswer> {
+  async function takenOver({ of, since, ids }: z.infer<typeof takenOverSchema>): Promise<PeerReply> {
     const isHeld = (id: string): boolean => store.epochsOf(of).some((one) => one.ids.has(id));
     if (ids.some(isHeld)) return { status: 503 };
     // The gateway that took a message over first may have been removed since, with its notes.
     const taken = ids.filter((id) => notesOf(of).adopterOf(id, since) !== null || ports.owns(id));
-    return jsonAnswer({ taken });
+    return jsonReply({ taken });
   }
 
   /** The owner is back under this epoch and at rest: what it was not told to be adopted here is its own, or done. */
@@ -173,7 +173,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     }
   }
 
-  const POSTS: Record<string, (request: PeerRequest) => Promise<PeerAnswer>> = {
+  const POSTS: Record<string, (request: PeerRequest) => Promise<PeerReply>> = {
     copies: putAll,
     discard: (request) =>
       answered(request, discardSchema, async ({ epoch, ids }) => {
@@ -199,29 +199,29 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
         if (refused !== null) return refused;
         if (request.path[1] === 'all') {
           ports.onRestored();
-          return jsonAnswer({ ids: store.epochsOf(request.from).flatMap(({ ids }) => [...ids]) });
+          return jsonReply({ ids: store.epochsOf(request.from).flatMap(({ ids }) => [...ids]) });
         }
         await dropVoid(request.from, epoch);
         const held = store.epochsOf(request.from).find((one) => one.epoch === epoch);
-        return jsonAnswer({ ids: [...(held?.ids ?? [])] });
+        return jsonReply({ ids: [...(held?.ids ?? [])] });
       }),
     'not-claimed': (request) =>
       answered(request, notClaimedSchema, async ({ epoch, forMs }) => {
         const refused = refusal(request.from, epoch);
         if (refused !== null) return refused;
-        if (takeover.isClaiming(request.from)) return jsonAnswer({ promised: false });
+        if (takeover.isClaiming(request.from)) return jsonReply({ promised: false });
         promises.give(request.from, forMs);
-        return jsonAnswer({ promised: true });
+        return jsonReply({ promised: true });
       }),
-    adopted: (request) => answered(request, adoptedSchema, (asked) => adoptedOf(request.from, asked)),
+    adopted: (request) => answered(request, adoptedSchema, (query) => adoptedOf(request.from, query)),
     grant: (request) =>
-      answered(request, grantSchema, (asked) => grantTo(request.from, asked, Number(request.path[1]) || -1)),
+      answered(request, grantSchema, (query) => grantTo(request.from, query, Number(request.path[1]) || -1)),
     'taken-over': (request) => answered(request, takenOverSchema, takenOver),
     take: (request) =>
       answered(request, takeSchema, async ({ epoch, ids }) => {
         const refused = refusal(request.from, epoch);
         if (refused !== null) return refused;
-        return jsonAnswer({ taken: await adoption.take(request.from, ids) });
+        return jsonReply({ taken: await adoption.take(request.from, ids) });
       }),
   };
 
@@ -248,8 +248,8 @@ function numberIn({ headers }: PeerRequest, name: string): number | null {
 function copiesIn({ headers }: PeerRequest): { id: string; start: number; end: number }[] | null {
   const copies = [];
   let start = 0;
-  for (const told of String(headers[COPIES_HEADER]).split(',')) {
-    const [, id = '', size = ''] = /^(\S+) (\d{1,7})$/.exec(told) ?? [];
+  for (const entry of String(headers[COPIES_HEADER]).split(',')) {
+    const [, id = '', size = ''] = /^(\S+) (\d{1,7})$/.exec(entry) ?? [];
     if (!isSpoolId(id)) return null;
     copies.push({ id, start, end: start + Number(size) });
     start += Number(size);
@@ -260,8 +260,8 @@ function copiesIn({ headers }: PeerRequest): { id: string; start: number; end: n
 async function answered<T>(
   { body }: { body: Readable },
   schema: z.ZodType<T>,
-  answer: (asked: T) => Promise<PeerAnswer>,
-): Promise<PeerAnswer> {
+  response: (request: T) => Promise<PeerReply>,
+): Promise<PeerReply> {
   const bytes = await wholeBody(body, BODY_BYTES_MAX);
   if (bytes === null) return { status: 413 };
   let value: unknown;
@@ -270,6 +270,6 @@ async function answered<T>(
   } catch {
     return { status: 400 };
   }
-  const asked = schema.safeParse(value);
-  return asked.success ? answer(asked.data) : { status: 400 };
+  const request = schema.safeParse(value);
+  return request.success ? response(request.data) : { status: 400 };
 }

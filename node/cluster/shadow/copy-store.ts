@@ -181,9 +181,9 @@ async function draftIn(folder: CopyFolder, body: CopyBody, sizeBytes: number): P
 
 async function* exactly(body: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer> {
   let bytes = 0;
-  for await (const piece of body) {
-    bytes += piece.length;
-    yield piece;
+  for await (const chunk of body) {
+    bytes += chunk.length;
+    yield chunk;
   }
   if (bytes !== sizeBytes) throw new CopyError('cut-off', `${bytes} of ${sizeBytes} octets`);
 }

@@ -9,7 +9,7 @@
 import type { Log } from '#node/platform/runtime/log.ts';
 import { bootId, type Extension, readFence, type WrittenFence } from './fence-file.ts';
 import type { Verdict } from './local-wire.ts';
-import type { NewsClient } from './progress-client.ts';
+import type { ProgressClient } from './progress-client.ts';
 
 const POLL_MS = 500; // An open fence is looked at so often: it names its own end, which nothing makes come earlier.
 const CLOSED_POLL_MS = 100;
@@ -34,13 +34,13 @@ export interface DeliveryFence {
 
 export interface DeliveryFencePorts {
   readonly path: string;
-  readonly news: Pick<NewsClient, 'verdicts' | 'extension' | 'tellDoubtful'>;
+  readonly news: Pick<ProgressClient, 'verdicts' | 'extension' | 'tellDoubtful'>;
   readonly nowNs: () => bigint;
   readonly log: Log;
 }
 
 export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
-  const { path, news, nowNs, log } = ports;
+  const { path, news: notification, nowNs, log } = ports;
   let knownBoot: string | null = null;
   const boot = (): string => {
     knownBoot ??= bootId();
@@ -64,11 +64,11 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
 
   async function extend(): Promise<void> {
     extending = true;
-    extension = (await news.extension()) ?? extension;
+    extension = (await notification.extension()) ?? extension;
     extending = false;
   }
 
-  function look(): void {
+  function check(): void {
     const nowMs = performance.now();
     if (nowMs - lookedMs < (isInTime() ? POLL_MS : CLOSED_POLL_MS)) return;
     lookedMs = nowMs;
@@ -82,7 +82,7 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     }
   }
 
-  function asked(spoolId: string): Verdict {
+  function request(spoolId: string): Verdict {
     const known = answers.get(spoolId);
     if (known?.verdict === 'drop') return 'drop';
     const ageMs = performance.now() - (known?.atMs ?? Number.NEGATIVE_INFINITY);
@@ -95,27 +95,27 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     asking = true;
     const ids = [...wanted].slice(0, ASK_IDS_MAX);
     for (const id of ids) wanted.delete(id);
-    const verdicts = await news.verdicts(ids);
+    const verdicts = await notification.verdicts(ids);
     const atMs = performance.now();
     for (const [n, id] of ids.entries()) answers.set(id, { verdict: verdicts?.[n] ?? 'wait', atMs });
     asking = false;
   }
 
-  look(); // The first extension is there before the first mail.
+  check(); // The first extension is there before the first mail.
   return {
     verdict(spoolId) {
-      look();
+      check();
       if (failing) return 'wait';
       if (fence === null) return 'go';
-      if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return asked(spoolId);
+      if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return request(spoolId);
       if (isInTime()) return 'go';
-      const verdict = asked(spoolId);
+      const verdict = request(spoolId);
       return verdict === 'wait' && closedMs >= fence.graceMs ? 'doubtful' : verdict;
     },
     forget: (spoolId) => void answers.delete(spoolId),
-    countDoubtful: () => news.tellDoubtful(1),
+    countDoubtful: () => notification.tellDoubtful(1),
     tick() {
-      look();
+      check();
       const nowMs = performance.now();
       const stepMs = Math.min(nowMs - tickedMs, STEP_MS_MAX);
       tickedMs = nowMs;

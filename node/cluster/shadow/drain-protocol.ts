@@ -3,13 +3,13 @@
  */
 import { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonAnswer, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { Drain } from './drain.ts';
 
 /** Asks a gateway how far it is with giving away its mails; null: no answer. */
 const ANSWER_MS = 3000; // It counts files.
 
-export async function askDrain(
+export async function requestDrain(
   client: Pick<PeerClient, 'request'>,
   node: string,
 ): Promise<DrainState | null> {
@@ -49,5 +49,5 @@ export const isDrained = ({ draining, left }: DrainState): boolean => draining &
 
 /** What other gateways, and the own log, ask of one that is to leave: how far it is with its mails (drain-protocol.ts). */
 export function drainRoute(drain: Pick<Drain, 'state'>): PeerRoute {
-  return { method: 'GET', prefix: 'drain', handle: async () => jsonAnswer(await drain.state()) };
+  return { method: 'GET', prefix: 'drain', handle: async () => jsonReply(await drain.state()) };
 }

@@ -7,9 +7,9 @@
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { Drain } from './drain.ts';
 
-const PATIENCE_MS = 60_000; // An election, and etcd restarted for other certificates, take seconds.
+const STUCK_AFTER_MS = 60_000; // An election, and etcd restarted for other certificates, take seconds.
 
-export class ToldToLeave {
+export class DrainTrigger {
   readonly #drain: Pick<Drain, 'begin' | 'end'>;
   readonly #nowMs: () => number;
   #aloneSinceMs: number | null = null;
@@ -29,7 +29,7 @@ export class ToldToLeave {
     if (!members.some(({ node }) => node === self)) return;
     if (quorum) this.#aloneSinceMs = null;
     else this.#aloneSinceMs ??= this.#nowMs();
-    const isStuck = this.#aloneSinceMs !== null && this.#nowMs() - this.#aloneSinceMs > PATIENCE_MS;
+    const isStuck = this.#aloneSinceMs !== null && this.#nowMs() - this.#aloneSinceMs > STUCK_AFTER_MS;
     if (departure?.node === self && departure.givenUp === '' && !isStuck) this.#drain.begin();
     else this.#drain.end();
   }

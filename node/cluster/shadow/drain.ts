@@ -22,11 +22,11 @@ import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { DrainHolds } from './drain-holds.ts';
 import type { DrainState } from './drain-protocol.ts';
-import type { HolderNews } from './holder-notifier.ts';
-import { type MailPlaces, mailPlaces } from './local-messages.ts';
-import type { MailRegistry } from './message-registry.ts';
+import type { HolderNotifier } from './holder-notifier.ts';
+import { type MessageLocations, messageLocations } from './local-messages.ts';
+import type { MessageRegistry } from './message-registry.ts';
 import { cannotBeCopied } from './uncopied.ts';
-import { addressesOnHold, quarantinedParts, waitingMails } from './waiting-messages.ts';
+import { addressesOnHold, quarantinedParts, waitingMessages } from './waiting-messages.ts';
 
 const POLL_MS = 500;
 const SETTLE_MS = 1000; // `receive` looks at its policy several times within it (spool-policy.ts).
@@ -42,8 +42,8 @@ type Handing = Omit<z.infer<typeof handingSchema>, 'v'>;
 
 export interface DrainPorts {
   readonly layout: Layout;
-  readonly registry: MailRegistry;
-  readonly news: Pick<HolderNews, 'progress' | 'flush'>;
+  readonly registry: MessageRegistry;
+  readonly news: Pick<HolderNotifier, 'progress' | 'flush'>;
   /** Those that the holder has as its own now; null: not answered. */
   readonly askTake: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   /** Those that other gateways own after the removal of `holder`; null: not all can tell yet. */
@@ -133,7 +133,7 @@ export class Drain {
   async state(): Promise<DrainState> {
     const unsettledMs = this.#sinceMs + SETTLE_MS - performance.now();
     if (this.#draining && unsettledMs > 0) await wait(unsettledMs);
-    const places = await mailPlaces(this.#ports.layout);
+    const places = await messageLocations(this.#ports.layout);
     const { line, queued, held } = places;
     // A holder that has not been told that a mail is done delivers it again when this gateway stops.
     const copied = [...this.#ports.registry.entries()].flatMap(([id, { holder }]) => (holder ? [id] : []));
@@ -160,7 +160,7 @@ export class Drain {
 
   async #look(): Promise<void> {
     const { layout, registry } = this.#ports;
-    const places = await mailPlaces(layout);
+    const places = await messageLocations(layout);
     if (!this.#ports.copiesOff()) this.#putOnHold();
     const isEmpty = places.line.size + places.queued.size + places.held.size === 0;
     if (isEmpty && registry.counts().mirrored > 0) this.#ports.compareSoon();
@@ -177,7 +177,7 @@ export class Drain {
     return !this.#ports.registry.get(id)?.holder && this.#ports.lacksOriginal(id);
   }
 
-  #reason(bare: number, { queued, held }: MailPlaces): string {
+  #reason(bare: number, { queued, held }: MessageLocations): string {
     const stuck = [...queued.union(held)].filter((id) => this.#cannotMove(id)).length;
     if (stuck > 0 && !this.#ports.copiesOff()) return cannotBeCopied(stuck);
     if (bare === 0) return '';
@@ -199,8 +199,8 @@ export class Drain {
   }
 
   async #hand(holder: string, ids: readonly string[]): Promise<void> {
-    const { layout, registry, news } = this.#ports;
-    const waiting = waitingMails(layout);
+    const { layout, registry, news: notification } = this.#ports;
+    const waiting = waitingMessages(layout);
     const quarantined = quarantinedParts(layout);
     const onHold = addressesOnHold(layout, (queueId) => this.isHolding(queueId));
     for (const id of ids) {
@@ -209,10 +209,10 @@ export class Drain {
       if (addresses) registry.waitsFor(id, [...addresses]);
       const progress = registry.progressOf(id);
       if (progress === null) continue;
-      registry.toldProgress(progress);
-      news.progress(holder, progress);
+      registry.progressSent(progress);
+      notification.progress(holder, progress);
     }
-    if (!(await news.flush(holder))) return this.#waitFor(holder);
+    if (!(await notification.flush(holder))) return this.#waitFor(holder);
     const handing = { holder, ids: [...ids] };
     writeHanding(this.#handingFile, handing);
     this.#handing = handing;
@@ -235,11 +235,11 @@ export class Drain {
   async #settle(handing: Handing): Promise<void> {
     const { registry, askTake, isMember, letGo, onDoubtful, log } = this.#ports;
     const { holder, ids } = handing;
-    const answer = await askTake(holder, ids);
-    if (answer === null && isMember(holder)) return this.#waitFor(holder);
-    const taken = answer ?? (await this.#takenFromRemoved(handing));
+    const response = await askTake(holder, ids);
+    if (response === null && isMember(holder)) return this.#waitFor(holder);
+    const taken = response ?? (await this.#takenFromRemoved(handing));
     if (taken === null) return this.#waitFor(holder);
-    if (answer === null && taken.length < ids.length) {
+    if (response === null && taken.length < ids.length) {
       log.warn(
         { holder, mails: ids.length - taken.length },
         'a gateway that has left may have taken mails: they may arrive twice',
@@ -259,7 +259,7 @@ export class Drain {
 }
 
 /** Something of them is held, here or in the queue, and nothing is in the line or may be under way. */
-function restingMails(layout: Layout, { line, queued, held }: MailPlaces): Set<string> {
+function restingMails(layout: Layout, { line, queued, held }: MessageLocations): Set<string> {
   const { deferred, fresh } = listQueue(layout);
   const mailsOf = (queueIds: readonly string[]): Set<string> =>
     new Set(queueIds.flatMap((queueId) => spoolIdIn(queueId) ?? []));

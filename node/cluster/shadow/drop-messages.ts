@@ -11,7 +11,7 @@ import { queueIdOfFile } from '#node/storage/queue/queue-header.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { namesIn } from './local-messages.ts';
 
-export function dropMails(layout: Layout, ids: ReadonlySet<string>, by: string, nowMs: number): void {
+export function dropMessages(layout: Layout, ids: ReadonlySet<string>, by: string, nowMs: number): void {
   for (const folder of [layout.spoolReady, layout.spoolKept, layout.spoolHold]) {
     for (const name of namesIn(folder)) {
       if (ids.has(spoolIdIn(name) ?? '')) rmSync(join(folder, name), { force: true });

@@ -40,7 +40,7 @@ export interface WrittenFence extends FenceState {
 /** While the file is of this edition, the fence is open until then. */
 export type Extension = Pick<WrittenFence, 'edition' | 'openUntilNs'>;
 
-export interface FenceTeller {
+export interface FencePublisher {
   /** Throws when the file cannot be written; nothing is extended from then on until it is. */
   publish(fence: FenceState): void;
   /** Null: nothing is written. */
@@ -51,20 +51,20 @@ export function bootId(): string {
   return readFileSync(BOOT_ID_FILE, 'utf8').trim();
 }
 
-export function fenceTeller(path: string, boot: string): FenceTeller {
-  let told: WrittenFence | null = null;
+export function fencePublisher(path: string, boot: string): FencePublisher {
+  let current: WrittenFence | null = null;
   return {
     publish(fence) {
-      if (told !== null && onlyLastsLonger(fence, told) && existsSync(path)) {
-        told = { ...fence, edition: told.edition };
+      if (current !== null && onlyLastsLonger(fence, current) && existsSync(path)) {
+        current = { ...fence, edition: current.edition };
         return;
       }
-      told = null;
+      current = null;
       const next = { ...fence, edition: randomUUID() };
       writeFence(path, boot, next);
-      told = next;
+      current = next;
     },
-    extension: () => told && { edition: told.edition, openUntilNs: told.openUntilNs },
+    extension: () => current && { edition: current.edition, openUntilNs: current.openUntilNs },
   };
 }
 
@@ -78,8 +78,8 @@ function writeFence(
   boot: string,
   { edition, openUntilNs, askUnless, graceMs }: WrittenFence,
 ): void {
-  const told = { v: 1, bootId: boot, edition, openUntilNs: String(openUntilNs), askUnless, graceMs };
-  writeFileSync(`${path}.new`, JSON.stringify(told), { mode: SHOWN_MODE });
+  const stored = { v: 1, bootId: boot, edition, openUntilNs: String(openUntilNs), askUnless, graceMs };
+  writeFileSync(`${path}.new`, JSON.stringify(stored), { mode: SHOWN_MODE });
   renameSync(`${path}.new`, path);
 }
 
@@ -92,7 +92,7 @@ export function readFence(path: string, boot: () => string): WrittenFence | null
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;
   }
-  const told = fenceSchema.parse(JSON.parse(text));
-  const openUntilNs = told.bootId === boot() ? BigInt(told.openUntilNs) : 0n;
-  return { edition: told.edition, openUntilNs, askUnless: told.askUnless, graceMs: told.graceMs };
+  const stored = fenceSchema.parse(JSON.parse(text));
+  const openUntilNs = stored.bootId === boot() ? BigInt(stored.openUntilNs) : 0n;
+  return { edition: stored.edition, openUntilNs, askUnless: stored.askUnless, graceMs: stored.graceMs };
 }

@@ -6,47 +6,47 @@
  * here, too, before it is asked what it holds. On disk until it has answered.
  */
 import { z } from 'zod';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { type Granted, grantedSchema } from './shadow-protocol.ts';
 
 const fileSchema = z.object({ v: z.literal(1), granted: z.array(grantedSchema) });
 
-export class GrantNews {
+export class GrantNotifier {
   readonly #path: string;
-  readonly #untold: Map<string, Set<string>>;
+  readonly #pending: Map<string, Set<string>>;
 
   constructor(path: string) {
     this.#path = path;
-    const text = readTextIfThere(path);
+    const text = readTextIfExists(path);
     const { granted } = text === null ? { granted: [] } : fileSchema.parse(JSON.parse(text));
-    this.#untold = new Map(granted.map(({ node, ids }) => [node, new Set(ids)]));
+    this.#pending = new Map(granted.map(({ node, ids }) => [node, new Set(ids)]));
   }
 
   /** Durable when it returns. */
   note(granted: readonly Granted[]): void {
     let isNew = false;
     for (const { node, ids } of granted) {
-      const known = this.#untold.get(node) ?? new Set();
+      const known = this.#pending.get(node) ?? new Set();
       isNew ||= ids.some((id) => !known.has(id));
-      this.#untold.set(node, new Set([...known, ...ids]));
+      this.#pending.set(node, new Set([...known, ...ids]));
     }
     if (isNew) this.#save();
   }
 
   /** True when that holder knows all. `ask` is true when it has answered. */
   async tell(node: string, ask: (ids: readonly string[]) => Promise<boolean>): Promise<boolean> {
-    const ids = this.#untold.get(node);
+    const ids = this.#pending.get(node);
     if (ids === undefined) return true;
     if (!(await ask([...ids]))) return false;
-    if (this.#untold.get(node) !== ids) return this.tell(node, ask); // More was noted meanwhile.
-    this.#untold.delete(node);
+    if (this.#pending.get(node) !== ids) return this.tell(node, ask); // More was noted meanwhile.
+    this.#pending.delete(node);
     this.#save();
     return true;
   }
 
   #save(): void {
-    const granted = [...this.#untold].map(([node, ids]) => ({ node, ids: [...ids] }));
+    const granted = [...this.#pending].map(([node, ids]) => ({ node, ids: [...ids] }));
     writeDurable(this.#path, JSON.stringify({ v: 1, granted }));
   }
 }

@@ -8,13 +8,13 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readHanding } from './drain.ts';
-import { ownMails } from './local-messages.ts';
+import { localMessages } from './local-messages.ts';
 import { readOwnState, writeOwnState } from './own-state.ts';
 
 /** Returns the number of undelivered messages in the folder. */
 export async function prepareHandBack(layout: Layout, formerNode: string): Promise<number> {
   const pathOf = (name: string): string => join(layout.shadow, name);
-  const { live } = await ownMails(layout);
+  const { live } = await localMessages(layout);
   const state = readOwnState(pathOf('own.json'));
   const { dropped = [], former = [] } = state ?? {};
   for (const { id } of dropped) live.delete(id);

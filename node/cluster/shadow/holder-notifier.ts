@@ -12,7 +12,7 @@ import { ASK_MS, RETRY_MS } from './timing.ts';
 
 const WAITING_MAX = 100_000; // Of one holder that does not answer; more is left to the comparison.
 
-export interface HolderNewsPorts {
+export interface HolderNotifierPorts {
   readonly client: Pick<PeerClient, 'request'>;
   readonly epoch: () => number | null;
   readonly onDeposed: (epoch: number, owner: string) => void;
@@ -29,7 +29,7 @@ interface Waiting {
 
 const IDLE = { sending: false, planned: false, answers: true };
 
-export interface HolderNews {
+export interface HolderNotifier {
   discard(node: string, spoolId: string): void;
   progress(node: string, progress: Progress): void;
   /** This holder has not answered yet that it has discarded it: a new copy there could be taken for the old one. */
@@ -37,15 +37,15 @@ export interface HolderNews {
   /** This holder has not answered some discard yet. */
   owesAnswer(node: string): boolean;
   /** Some holder has not answered that yet. */
-  isUntold(spoolId: string): boolean;
+  hasPending(spoolId: string): boolean;
   /** Those that may hold copies which are not wanted, since they could not be told yet. */
-  untold(): string[];
+  pendingHolders(): string[];
   /** Resolves when nothing waits for this holder, or it could not be told. */
   flush(node: string): Promise<boolean>;
   stop(): void;
 }
 
-export function holderNews(ports: HolderNewsPorts): HolderNews {
+export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
   const holders = new Map<string, Waiting>();
   const timer = setInterval(() => {
     for (const node of holders.keys()) void flush(node);
@@ -54,9 +54,9 @@ export function holderNews(ports: HolderNewsPorts): HolderNews {
   function waitingOf(node: string): Waiting {
     const known = holders.get(node);
     if (known) return known;
-    const made = { discards: new Set<string>(), progress: new Map<string, Progress>(), ...IDLE };
-    holders.set(node, made);
-    return made;
+    const created = { discards: new Set<string>(), progress: new Map<string, Progress>(), ...IDLE };
+    holders.set(node, created);
+    return created;
   }
 
   /** Behind what this turn still brings. */
@@ -108,15 +108,15 @@ export function holderNews(ports: HolderNewsPorts): HolderNews {
     const epoch = ports.epoch();
     if (epoch === null) return false;
     try {
-      const answer = await ports.client.request(node, {
+      const response = await ports.client.request(node, {
         method: 'POST',
         path: `/shadow/${what}`,
         body: Buffer.from(JSON.stringify({ epoch, ...body })),
         timeoutMs: ASK_MS,
       });
-      if (answer.status !== 409) return answer.status === 204;
-      const stand = claimedAnswerSchema.safeParse(JSON.parse(answer.body.toString('utf8')));
-      if (stand.success) ports.onDeposed(stand.data.epoch, stand.data.owner);
+      if (response.status !== 409) return response.status === 204;
+      const state = claimedAnswerSchema.safeParse(JSON.parse(response.body.toString('utf8')));
+      if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
       return true;
     } catch {
       return false; // Out of reach; told again.
@@ -136,8 +136,8 @@ export function holderNews(ports: HolderNewsPorts): HolderNews {
     },
     isDiscarding: (node, spoolId) => holders.get(node)?.discards.has(spoolId) ?? false,
     owesAnswer: (node) => (holders.get(node)?.discards.size ?? 0) > 0,
-    isUntold: (spoolId) => [...holders.values()].some(({ discards }) => discards.has(spoolId)),
-    untold: () => [...holders].flatMap(([node, { discards }]) => (discards.size > 0 ? [node] : [])),
+    hasPending: (spoolId) => [...holders.values()].some(({ discards }) => discards.has(spoolId)),
+    pendingHolders: () => [...holders].flatMap(([node, { discards }]) => (discards.size > 0 ? [node] : [])),
     flush,
     stop: () => clearInterval(timer),
   };

@@ -3,10 +3,10 @@
  */
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { type AdoptionPorts, adoption } from './adoption.ts';
-import { ask, askInPieces } from './call-gateway.ts';
+import { callGateway, callInBatches } from './call-gateway.ts';
 import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
 import { CopyStore } from './copy-store.ts';
-import { operatorActs } from './operator-actions.ts';
+import { operatorActions } from './operator-actions.ts';
 import { OwnerNotes } from './owner-notes.ts';
 import { promisesIn } from './promises.ts';
 import type { SidePorts } from './shadow-ports.ts';
@@ -41,17 +41,17 @@ export function holderSide(ports: SidePorts, { admit, onAdopting, ...ofOwner }: 
     store,
     notesOf,
     async askGrant(claimant, owner, epoch, ids, copyEpoch) {
-      const pieces = await askInPieces(ids, async (piece) => {
-        const question = { of: owner, epoch, ids: piece };
-        const answer = await ask(client, claimant, `grant/${copyEpoch}`, question, grantAnswerSchema);
-        return answer && [answer];
+      const chunks = await callInBatches(ids, async (chunk) => {
+        const query = { of: owner, epoch, ids: chunk };
+        const response = await callGateway(client, claimant, `grant/${copyEpoch}`, query, grantAnswerSchema);
+        return response && [response];
       });
       return (
-        pieces && { granted: pieces.flatMap((one) => one.granted), taken: pieces.flatMap((one) => one.taken) }
+        chunks && { granted: chunks.flatMap((one) => one.granted), taken: chunks.flatMap((one) => one.taken) }
       );
     },
     admit,
-    actsOn: (id) => operatorActs(ports.ledger, id),
+    actsOn: (id) => operatorActions(ports.ledger, id),
     onAdopting,
     log,
   });

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdIn } from '#node/storage/spool/spool-id.ts';
 
-export interface OwnMails {
+export interface LocalMessages {
   /** Mails of which something is left to be done. */
   readonly live: Set<string>;
   /** The sealed originals that are kept for another copy. */
@@ -19,13 +19,13 @@ export interface OwnMails {
 }
 
 /** Where a mail comes in: by SMTP, from the portal, from webmail. */
-const entrancesOf = ({ spoolIncoming, deskIncoming, webmailIncoming }: Layout): readonly string[] => [
+const entrancesOf = ({
   spoolIncoming,
-  deskIncoming,
+  portalBackendIncoming: deskIncoming,
   webmailIncoming,
-];
+}: Layout): readonly string[] => [spoolIncoming, deskIncoming, webmailIncoming];
 
-export async function ownMails(layout: Layout): Promise<OwnMails> {
+export async function localMessages(layout: Layout): Promise<LocalMessages> {
   const live = new Set<string>();
   const way = [
     ...entrancesOf(layout),
@@ -42,13 +42,13 @@ export async function ownMails(layout: Layout): Promise<OwnMails> {
 }
 
 /** Where the mails are: in the line or before it, in the queue, held. A mail can be in the queue and held. */
-export interface MailPlaces {
+export interface MessageLocations {
   readonly line: ReadonlySet<string>;
   readonly queued: ReadonlySet<string>;
   readonly held: ReadonlySet<string>;
 }
 
-export async function mailPlaces(layout: Layout): Promise<MailPlaces> {
+export async function messageLocations(layout: Layout): Promise<MessageLocations> {
   const idsOf = async (...folders: string[]): Promise<Set<string>> =>
     new Set((await Promise.all(folders.map(idsIn))).flat());
   // In the order of the way: one that moves on meanwhile is seen twice, not never. From hold it goes back to the line.

@@ -23,7 +23,7 @@ export interface DecidedRecipient {
   readonly open: boolean;
 }
 
-export type MailNews =
+export type ProgressNotification =
   /** `protect`: the mail is through the line; `queued` are all copies and reports made of it. */
   | {
       readonly type: 'decided';
@@ -51,7 +51,7 @@ export type MailNews =
 
 /** For `send` and `protect`. */
 export interface ProgressCalls {
-  news: { news: readonly MailNews[] };
+  news: { news: readonly ProgressNotification[] };
   /** Mails that went out although it was not sure that no other gateway sends them. */
   doubtful: { count: number };
   verdicts: { ids: readonly string[] };
@@ -67,4 +67,4 @@ export interface VerdictsAnswer {
   readonly verdicts: readonly Verdict[];
 }
 
-export const NEWS_MAX = 2000; // Of one call.
+export const NOTIFICATIONS_MAX = 2000; // Of one call.

@@ -8,7 +8,7 @@ export interface LostHolders {
 
 export function lostHolders(
   nowNs: () => bigint,
-  tell: (node: string) => void,
+  notify: (node: string) => void,
   onArrival: () => void,
 ): LostHolders {
   const goneSince = new Map<string, bigint>();
@@ -20,7 +20,7 @@ export function lostHolders(
     if (isMember && nowNs() - since < BigInt(HOLDER_LOST_MS) * 1_000_000n) return;
     known.delete(node);
     goneSince.delete(node);
-    tell(node);
+    notify(node);
   }
 
   return {

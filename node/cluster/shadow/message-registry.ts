@@ -5,7 +5,7 @@
  * line has decided, nothing is held, and all that was queued has left. What was told while this process was away is not
  * known here: the look at the disk (reconcile.ts) finds such mails done a minute later.
  */
-import type { DecidedRecipient, MailNews } from './local-wire.ts';
+import type { DecidedRecipient, ProgressNotification } from './local-wire.ts';
 import {
   bouncedMarkers,
   mergedProgress,
@@ -20,7 +20,7 @@ import type { Progress } from './shadow-protocol.ts';
 /** The bounce for a queue entry. While it is queued, that entry does not count as done. */
 const FAILURE_REPORT = /^(.+)\.(?:f\d+\.\d+|x\d*|b\d+)$/;
 
-export interface MailEntry {
+export interface MessageEntry {
   /** null: this gateway has the only copy. */
   holder: string | null;
   /** When that became so, monotonic nanoseconds. */
@@ -38,18 +38,18 @@ export interface MailEntry {
   /** What previous owners and the disk say about it. */
   known: Progress | null;
   /** What the holder knows, counted: progress only grows. */
-  told: number;
+  sentCount: number;
 }
 
-export class MailRegistry {
-  readonly #mails = new Map<string, MailEntry>();
+export class MessageRegistry {
+  readonly #mails = new Map<string, MessageEntry>();
   readonly #nowNs: () => bigint;
 
   constructor(nowNs: () => bigint) {
     this.#nowNs = nowNs;
   }
 
-  get(id: string): MailEntry | undefined {
+  get(id: string): MessageEntry | undefined {
     return this.#mails.get(id);
   }
 
@@ -61,7 +61,7 @@ export class MailRegistry {
     return this.#mails.keys();
   }
 
-  entries(): IterableIterator<[string, MailEntry]> {
+  entries(): IterableIterator<[string, MessageEntry]> {
     return this.#mails.entries();
   }
 
@@ -75,7 +75,7 @@ export class MailRegistry {
   note(id: string, holder: string | null): void {
     const known = this.#mails.get(id);
     if (known) {
-      if (known.holder !== holder) known.told = 0;
+      if (known.holder !== holder) known.sentCount = 0;
       known.holder = holder;
       known.sinceNs = this.#nowNs();
       return;
@@ -90,7 +90,7 @@ export class MailRegistry {
       delivered: new Set(),
       held: false,
       known: null,
-      told: 0,
+      sentCount: 0,
     });
   }
 
@@ -103,11 +103,11 @@ export class MailRegistry {
 
   /** Adds progress that does not come from this gateway's notifications. */
   learn(progress: Progress): void {
-    const mail = this.#mails.get(progress.spoolId);
-    if (!mail) return;
-    const known = mergedProgress(mail.known, progress);
-    if (textOf(known) !== textOf(mail.known)) mail.told = 0;
-    mail.known = known;
+    const message = this.#mails.get(progress.spoolId);
+    if (!message) return;
+    const known = mergedProgress(message.known, progress);
+    if (textOf(known) !== textOf(message.known)) message.sentCount = 0;
+    message.known = known;
   }
 
   /** The message needs nothing more for any other address. */
@@ -129,50 +129,54 @@ export class MailRegistry {
   }
 
   /** What follows: nothing, some more is done of it, or all is. */
-  apply(news: MailNews): 'nothing' | 'progress' | 'done' {
-    const mail = this.#mails.get(news.spoolId);
-    if (!mail) return 'nothing';
-    switch (news.type) {
+  apply(notification: ProgressNotification): 'nothing' | 'progress' | 'done' {
+    const message = this.#mails.get(notification.spoolId);
+    if (!message) return 'nothing';
+    switch (notification.type) {
       case 'decided':
         // The second time it is for a part that was released: the first decision stands for the others.
-        mail.recipients = mergedRecipients(mail.recipients, news.recipients);
-        for (const queueId of news.queued) mail.queued.add(queueId);
-        mail.held ||= news.held;
+        message.recipients = mergedRecipients(message.recipients, notification.recipients);
+        for (const queueId of notification.queued) message.queued.add(queueId);
+        message.held ||= notification.held;
         break;
       case 'reported':
-        mail.queued.add(news.queueId);
-        mail.reported.add(news.queueId);
-        if (!news.bounced) return 'nothing';
-        this.learn({ spoolId: news.spoolId, recipients: [], left: bouncedMarkers(news.bounced) });
+        message.queued.add(notification.queueId);
+        message.reported.add(notification.queueId);
+        if (!notification.bounced) return 'nothing';
+        this.learn({
+          spoolId: notification.spoolId,
+          recipients: [],
+          left: bouncedMarkers(notification.bounced),
+        });
         break;
       case 'delivered':
-        for (const address of news.to) mail.delivered.add(`${news.queueId} ${address}`);
+        for (const address of notification.to) message.delivered.add(`${notification.queueId} ${address}`);
         break;
       case 'gone':
-        mail.left.add(news.queueId);
+        message.left.add(notification.queueId);
         break;
     }
-    return isDone(mail) ? 'done' : 'progress';
+    return isDone(message) ? 'done' : 'progress';
   }
 
   /** What its holder should know; null when it knows it. */
   progressOf(id: string): Progress | null {
-    const mail = this.#mails.get(id);
-    if (!mail) return null;
-    const pending = [...mail.reported.difference(mail.left)];
-    const recipients = (mail.recipients ?? [])
-      .filter((recipient) => needsNothing(mail, recipient, pending.length === 0))
+    const message = this.#mails.get(id);
+    if (!message) return null;
+    const pending = [...message.reported.difference(message.left)];
+    const recipients = (message.recipients ?? [])
+      .filter((recipient) => needsNothing(message, recipient, pending.length === 0))
       .map(({ recipient }) => recipient);
     const failed = new Set(pending.map((report) => FAILURE_REPORT.exec(report)?.[1]));
-    const left = [...mail.left].filter((queueId) => !failed.has(queueId));
-    if (recipients.length > 0 || mail.known?.recipients.length) left.push(PER_RECIPIENT);
-    const progress = mergedProgress(mail.known, { spoolId: id, recipients, left });
-    return progress.recipients.length + progress.left.length <= mail.told ? null : progress;
+    const left = [...message.left].filter((queueId) => !failed.has(queueId));
+    if (recipients.length > 0 || message.known?.recipients.length) left.push(PER_RECIPIENT);
+    const progress = mergedProgress(message.known, { spoolId: id, recipients, left });
+    return progress.recipients.length + progress.left.length <= message.sentCount ? null : progress;
   }
 
-  toldProgress({ spoolId, recipients, left }: Progress): void {
-    const mail = this.#mails.get(spoolId);
-    if (mail) mail.told = Math.max(mail.told, recipients.length + left.length);
+  progressSent({ spoolId, recipients, left }: Progress): void {
+    const message = this.#mails.get(spoolId);
+    if (message) message.sentCount = Math.max(message.sentCount, recipients.length + left.length);
   }
 }
 
@@ -180,22 +184,26 @@ const textOf = (progress: Progress | null): string =>
   JSON.stringify(progress && [progress.recipients.toSorted(), progress.left.toSorted()]);
 
 function mergedRecipients(
-  before: MailEntry['recipients'],
+  before: MessageEntry['recipients'],
   now: readonly DecidedRecipient[],
 ): readonly DecidedRecipient[] {
   const again = new Set(now.map(({ recipient }) => recipient));
   return [...(before ?? []).filter(({ recipient }) => !again.has(recipient)), ...now];
 }
 
-function isDone({ recipients, held, queued, left }: MailEntry): boolean {
+function isDone({ recipients, held, queued, left }: MessageEntry): boolean {
   if (recipients === null || held) return false;
   for (const queueId of queued) if (!left.has(queueId)) return false;
   return true;
 }
 
 /** Delivered in every copy, or deleted by a rule or an operator. A bounced one needs its report to have left. */
-function needsNothing(mail: MailEntry, { copies, open }: DecidedRecipient, isReported: boolean): boolean {
+function needsNothing(
+  message: MessageEntry,
+  { copies, open }: DecidedRecipient,
+  isReported: boolean,
+): boolean {
   const isOver = ({ queueId, deliverTo }: DecidedRecipient['copies'][number]): boolean =>
-    mail.delivered.has(`${queueId} ${deliverTo}`) || (isReported && mail.left.has(queueId));
+    message.delivered.has(`${queueId} ${deliverTo}`) || (isReported && message.left.has(queueId));
   return !open && copies.every(isOver);
 }

@@ -9,7 +9,7 @@ import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { unprocessedIdOf } from '#node/storage/spool/spool-id.ts';
 import { releasedMarker } from './progress.ts';
 
-export interface OperatorActs {
+export interface OperatorActions {
   /** Recipients for whom the message was deleted. */
   readonly deleted: readonly string[];
   /** Recipients for whom it was bounced. The sender may not have the bounce yet. */
@@ -29,10 +29,10 @@ const RELEVANT: ReadonlySet<string> = new Set<MailAct['type']>([
 
 const digestOf = (queueId: string): string | undefined => queueId.split('.').at(-1);
 
-export async function operatorActs(
+export async function operatorActions(
   ledger: Pick<LedgerPort, 'readStream'>,
   spoolId: string,
-): Promise<OperatorActs> {
+): Promise<OperatorActions> {
   const fates = new Map<string, 'deleted' | 'bounced' | 'released'>();
   const deletedQueueIds: string[] = [];
   const released: string[] = [];

@@ -15,9 +15,9 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { FenceState } from './fence-file.ts';
 import type { Verdict } from './local-wire.ts';
-import type { MailRegistry } from './message-registry.ts';
+import type { MessageRegistry } from './message-registry.ts';
 import type { OwnState } from './own-state.ts';
-import { AskedPromises, type AskedPromisesPorts } from './promise-requests.ts';
+import { PromiseRequests, type PromiseRequestsPorts } from './promise-requests.ts';
 
 const MS = 1_000_000n;
 const DROPPED_KEPT_MS = 3_600_000;
@@ -26,9 +26,9 @@ const STEP_MS_MAX = 1000;
 const ASK_FORMER_MS = 1000;
 const FOREVER_NS = (1n << 63n) - 1n;
 
-export interface OwnSpoolPorts extends AskedPromisesPorts {
+export interface OwnSpoolPorts extends PromiseRequestsPorts {
   readonly cluster: Pick<ClusterPort, 'renewSpool'>;
-  readonly registry: MailRegistry;
+  readonly registry: MessageRegistry;
   /** True once the registry was compared with all others since the start of this process and the last return. */
   readonly registryComplete: () => boolean;
   /** A gateway that is out of reach may have a copy, though none is counted. */
@@ -78,13 +78,13 @@ export class OwnSpool {
   #tickedNs = 0n;
   #published = '';
   readonly #dropped: Set<string>;
-  readonly #promises: AskedPromises;
+  readonly #promises: PromiseRequests;
   readonly #former: Set<string>;
   #askFormerAtNs = 0n;
 
   constructor(ports: OwnSpoolPorts) {
     this.#ports = ports;
-    this.#promises = new AskedPromises(ports);
+    this.#promises = new PromiseRequests(ports);
     this.#state = ports.load();
     this.#dropped = new Set(this.#state?.dropped.map(({ id }) => id));
     this.#former = new Set(this.#state?.former?.flatMap(({ ids }) => ids));
@@ -260,9 +260,9 @@ export class OwnSpool {
       const adopted = await this.#adoptedByOthers();
       if (adopted === null) return;
       await this.letGo([...adopted]);
-      const mails = await this.#ports.mailsOnDisk();
+      const messages = await this.#ports.mailsOnDisk();
       if (!this.#state?.returning?.renewed) return; // Taken over again meanwhile.
-      for (const id of mails) if (!this.#dropped.has(id)) this.#ports.registry.found(id);
+      for (const id of messages) if (!this.#dropped.has(id)) this.#ports.registry.found(id);
       this.#ports.onReturned();
       this.#save({ ...this.#state, returning: null });
       this.#ports.log.warn({ epoch: this.#state.epoch, dropped: adopted.size }, 'back under a new epoch');
@@ -302,9 +302,9 @@ export class OwnSpool {
     this.#askFormerAtNs = nowNs() + BigInt(ASK_FORMER_MS) * MS;
     const taken = new Set<string>();
     for (const { node, since, ids } of this.#state.former ?? []) {
-      const answer = await askTakenOver(node, since, ids);
-      if (answer === null) return;
-      for (const id of answer) taken.add(id);
+      const response = await askTakenOver(node, since, ids);
+      if (response === null) return;
+      for (const id of response) taken.add(id);
     }
     await this.letGo([...taken]);
     this.#save({ ...this.#state, former: [] });
@@ -334,12 +334,12 @@ export class OwnSpool {
     const old = (await this.#ports.mailsOnDisk()).filter((id) => !id.startsWith(this.#prefix(epoch)));
     const adopted = new Set<string>();
     const silent: string[] = [];
-    const asked = new Set<string>();
-    for (const node of this.#claimants(returning.claimants, asked)) {
-      const answer = await this.#ports.askAdopted(node, returning.since, epoch, old);
-      if (answer === null) silent.push(node);
-      for (const id of answer?.ids ?? []) adopted.add(id);
-      this.#alsoAsk(answer?.claimants ?? []);
+    const request = new Set<string>();
+    for (const node of this.#claimants(returning.claimants, request)) {
+      const response = await this.#ports.askAdopted(node, returning.since, epoch, old);
+      if (response === null) silent.push(node);
+      for (const id of response?.ids ?? []) adopted.add(id);
+      this.#alsoAsk(response?.claimants ?? []);
     }
     if (silent.length === 0) return adopted;
     const gone = await Promise.all(silent.map((node) => this.#ports.takeOver(node)));
@@ -351,11 +351,11 @@ export class OwnSpool {
     return adopted;
   }
 
-  *#claimants(known: readonly string[], asked: Set<string>): Generator<string> {
+  *#claimants(known: readonly string[], request: Set<string>): Generator<string> {
     for (let open = known; ; ) {
-      const next = open.find((node) => !asked.has(node));
+      const next = open.find((node) => !request.has(node));
       if (next === undefined) return;
-      asked.add(next);
+      request.add(next);
       yield next;
       open = this.#state?.returning?.claimants ?? [];
     }

@@ -6,7 +6,7 @@
  * others took over and that may still be in the line here; they are kept for an hour, the line's longest time is minutes.
  */
 import { z } from 'zod';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const stateSchema = z.object({
@@ -33,7 +33,7 @@ export type OwnState = z.infer<typeof stateSchema>;
 
 /** null: this gateway has never had a spool in a cluster. Throws when the file is damaged. */
 export function readOwnState(path: string): OwnState | null {
-  const text = readTextIfThere(path);
+  const text = readTextIfExists(path);
   return text === null ? null : stateSchema.parse(JSON.parse(text));
 }
 

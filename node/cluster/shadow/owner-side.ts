@@ -3,17 +3,17 @@
  */
 import { join } from 'node:path';
 import type { z } from 'zod';
-import { ask, askInPieces } from './call-gateway.ts';
+import { callGateway, callInBatches } from './call-gateway.ts';
 import { type CopyMaker, copyMaker } from './copy-maker.ts';
 import { Drain } from './drain.ts';
-import { dropMails } from './drop-messages.ts';
-import { type FenceTeller, fenceTeller } from './fence-file.ts';
-import { GrantNews } from './grant-notifier.ts';
+import { dropMessages } from './drop-messages.ts';
+import { type FencePublisher, fencePublisher } from './fence-file.ts';
+import { GrantNotifier } from './grant-notifier.ts';
 import { shadowModeOf } from './holder-choice.ts';
-import { type HolderNews, holderNews } from './holder-notifier.ts';
+import { type HolderNotifier, holderNotifier } from './holder-notifier.ts';
 import { type KeptOriginals, keptOriginals } from './kept-originals.ts';
-import { ownMails } from './local-messages.ts';
-import { MailRegistry } from './message-registry.ts';
+import { localMessages } from './local-messages.ts';
+import { MessageRegistry } from './message-registry.ts';
 import { OwnSpool, type OwnSpoolPorts } from './own-spool.ts';
 import { readOwnState, writeOwnState } from './own-state.ts';
 import { Reconcile } from './reconcile.ts';
@@ -29,13 +29,13 @@ import { writeSpoolPolicy } from './spool-policy.ts';
 import { FENCE_MARGIN_MS } from './timing.ts';
 
 export interface OwnerSide {
-  readonly registry: MailRegistry;
-  readonly news: HolderNews;
+  readonly registry: MessageRegistry;
+  readonly news: HolderNotifier;
   readonly kept: KeptOriginals;
   readonly copies: CopyMaker;
   readonly reconcile: Reconcile;
   readonly ownSpool: OwnSpool;
-  readonly fence: FenceTeller;
+  readonly fence: FencePublisher;
   readonly drain: Drain;
   readonly restored: RestoredSpool;
   /** Whether 250 waits for a copy; before anything is known it does. */
@@ -50,13 +50,13 @@ export type OfHolder = Pick<OwnSpoolPorts, 'takeOver' | 'keepFrom' | 'onDoubtful
 
 export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const { settings, layout, client, view, nowNs, log } = ports;
-  const registry = new MailRegistry(nowNs);
+  const registry = new MessageRegistry(nowNs);
   const epoch = (): number | null => ownSpool.epoch();
   const onDeposed = (now: number, owner: string): void => ownSpool.onDeposed(now, owner);
-  const news = holderNews({ client, epoch, onDeposed });
+  const notification = holderNotifier({ client, epoch, onDeposed });
   const mayHold = (node: string): boolean => ownSpool.mayHold(node) && restored.isSettled(node);
   const isMember = (node: string): boolean => view()?.members.some((member) => member.node === node) ?? true;
-  const { discard, isDiscarding, owesAnswer } = news;
+  const { discard, isDiscarding, owesAnswer } = notification;
   const copies = copyMaker({
     client,
     view,
@@ -68,20 +68,20 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     owesAnswer,
     onDeposed,
   });
-  const grants = new GrantNews(join(layout.shadow, 'grants.json'));
+  const grants = new GrantNotifier(join(layout.shadow, 'grants.json'));
   const heldBy = async (node: string): Promise<string[] | null> => {
     const now = epoch();
     // The question makes void what nobody has adopted: not before it is settled here who has what, and known there.
     if (now === null || ownSpool.isReturning || !restored.isSettled(node)) return null;
-    const tell = async (ids: readonly string[]): Promise<boolean> =>
+    const notify = async (ids: readonly string[]): Promise<boolean> =>
       (await askAdopted(ports, node, 0, now, ids)) !== null;
-    if (!(await grants.tell(node, tell)) || epoch() !== now) return null;
-    const answer = await ask(client, node, 'held', { epoch: now }, heldAnswerSchema, onDeposed);
-    return epoch() === now ? (answer?.ids ?? null) : null;
+    if (!(await grants.tell(node, notify)) || epoch() !== now) return null;
+    const response = await callGateway(client, node, 'held', { epoch: now }, heldAnswerSchema, onDeposed);
+    return epoch() === now ? (response?.ids ?? null) : null;
   };
   const kept = keptOriginals(layout, log);
   const reconcile: Reconcile = new Reconcile({
-    ...{ layout, registry, copies, news, kept, view, heldBy, nowNs, log },
+    ...{ layout, registry, copies, news: notification, kept, view, heldBy, nowNs, log },
     ownSpool: () => ownSpool,
     drain: () => drain,
   });
@@ -90,20 +90,20 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     const known = view();
     return known === null ? 'require' : shadowModeOf(settings.spool.shadow, known);
   };
-  let told = '';
+  let lastPolicy = '';
   const publishPolicy = (): void => {
     const self = view()?.self;
     if (self === undefined) return;
     const naming = { node: self, epoch: ownSpool.namingEpoch() };
     const policy = { v: 1, ...naming, shadow: mode(), accepting: accepting() } as const;
-    if (JSON.stringify(policy) === told) return;
+    if (JSON.stringify(policy) === lastPolicy) return;
     writeSpoolPolicy(layout.spoolPolicy, policy);
-    told = JSON.stringify(policy);
+    lastPolicy = JSON.stringify(policy);
   };
-  const fence = fenceTeller(layout.sendFence, ports.bootId);
+  const fence = fencePublisher(layout.sendFence, ports.bootId);
   const ownSpool: OwnSpool = ownSpoolOf(ports, {
     fence,
-    news,
+    news: notification,
     registry,
     reconcile,
     mode,
@@ -116,7 +116,7 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
   const drain: Drain = new Drain({
     layout,
     registry,
-    news,
+    news: notification,
     askTake: (holder, ids) => askTake(ports, holder, epoch(), ids, onDeposed),
     askHeirs: (holder, ids) => askTakenOver(ports, holder, Number.MAX_SAFE_INTEGER, ids),
     compareSoon: () => reconcile.compareSoon(),
@@ -139,15 +139,22 @@ export function ownerSide(ports: SidePorts, ofHolder: OfHolder): OwnerSide {
     log,
     async askHeld(node) {
       if (epoch() === null) return null;
-      const answer = await ask(client, node, 'held/all', { epoch: epoch() }, heldAnswerSchema, onDeposed);
-      return answer?.ids ?? null;
+      const response = await callGateway(
+        client,
+        node,
+        'held/all',
+        { epoch: epoch() },
+        heldAnswerSchema,
+        onDeposed,
+      );
+      return response?.ids ?? null;
     },
-    askTake: (node, ids) => askInPieces(ids, (piece) => askTake(ports, node, epoch(), piece, onDeposed)),
+    askTake: (node, ids) => callInBatches(ids, (chunk) => askTake(ports, node, epoch(), chunk, onDeposed)),
     onSettled: () => reconcile.compareSoon(),
   });
   return {
     registry,
-    news,
+    news: notification,
     kept,
     copies,
     reconcile,
@@ -169,7 +176,9 @@ async function askTake(
   onDeposed: (epoch: number, owner: string) => void,
 ): Promise<readonly string[] | null> {
   if (epoch === null) return null;
-  return (await ask(client, holder, 'take', { epoch, ids }, takeAnswerSchema, onDeposed))?.taken ?? null;
+  return (
+    (await callGateway(client, holder, 'take', { epoch, ids }, takeAnswerSchema, onDeposed))?.taken ?? null
+  );
 }
 
 /** Null until every other gateway has answered. */
@@ -184,9 +193,15 @@ async function askTakenOver(
   if (others.some(({ alive }) => !alive)) return null;
   const answers = await Promise.all(
     others.map(({ node }) =>
-      askInPieces(ids, async (piece) => {
-        const answer = await ask(client, node, 'taken-over', { of, since, ids: piece }, takeAnswerSchema);
-        return answer?.taken ?? null;
+      callInBatches(ids, async (chunk) => {
+        const response = await callGateway(
+          client,
+          node,
+          'taken-over',
+          { of, since, ids: chunk },
+          takeAnswerSchema,
+        );
+        return response?.taken ?? null;
       }),
     ),
   );
@@ -201,15 +216,21 @@ async function askAdopted(
   epoch: number,
   ids: readonly string[],
 ): Promise<z.infer<typeof adoptedAnswerSchema> | null> {
-  const answers = await askInPieces(ids, async (piece) => {
-    const answer = await ask(client, node, 'adopted', { since, epoch, ids: piece }, adoptedAnswerSchema);
-    return answer && [answer];
+  const answers = await callInBatches(ids, async (chunk) => {
+    const response = await callGateway(
+      client,
+      node,
+      'adopted',
+      { since, epoch, ids: chunk },
+      adoptedAnswerSchema,
+    );
+    return response && [response];
   });
   if (answers === null) return null;
   return {
-    ids: answers.flatMap((answer) => answer.ids),
-    claimants: [...new Set(answers.flatMap((answer) => answer.claimants))],
-    granted: answers.flatMap((answer) => answer.granted),
+    ids: answers.flatMap((response) => response.ids),
+    claimants: [...new Set(answers.flatMap((response) => response.claimants))],
+    granted: answers.flatMap((response) => response.granted),
   };
 }
 
@@ -218,7 +239,7 @@ function ownSpoolOf(
   parts: Pick<OwnerSide, 'news' | 'registry' | 'reconcile' | 'fence' | 'mode' | 'publishPolicy'> &
     OfHolder & {
       onDeposed: (epoch: number, owner: string) => void;
-      grants: GrantNews;
+      grants: GrantNotifier;
       isMember: (node: string) => boolean;
     },
 ): OwnSpool {
@@ -230,7 +251,7 @@ function ownSpoolOf(
     registry: parts.registry,
     registryComplete: () => parts.reconcile.complete,
     mayBeHeld: (id) => parts.reconcile.mayBeHeld(id),
-    untold: () => parts.news.untold().filter(parts.isMember), // Who has left can claim nothing.
+    pendingHolders: () => parts.news.pendingHolders().filter(parts.isMember), // Who has left can claim nothing.
     nowNs,
     nowMs: Date.now,
     leaseTtlMs,
@@ -241,28 +262,28 @@ function ownSpoolOf(
     save: (state) => writeOwnState(statePath, state),
     publishFence: parts.fence.publish,
     askPromise: async (node, epoch, forMs) => {
-      const question = { epoch, forMs };
-      const answer = await ask(
+      const query = { epoch, forMs };
+      const response = await callGateway(
         client,
         node,
         'not-claimed',
-        question,
+        query,
         notClaimedAnswerSchema,
         parts.onDeposed,
       );
-      return answer?.promised ?? null;
+      return response?.promised ?? null;
     },
     async askAdopted(node, since, epoch, ids) {
-      const answer = await askAdopted(side, node, since, epoch, ids);
-      if (answer !== null) parts.grants.note(answer.granted);
-      return answer;
+      const response = await askAdopted(side, node, since, epoch, ids);
+      if (response !== null) parts.grants.note(response.granted);
+      return response;
     },
     askTakenOver: (of, since, ids) => askTakenOver(side, of, since, ids),
     mailsOnDisk: async () => {
-      const { live, kept } = await ownMails(layout);
+      const { live, kept } = await localMessages(layout);
       return [...new Set([...live, ...kept])];
     },
-    dropMails: async (ids) => dropMails(layout, new Set(ids), 'cluster', Date.now()),
+    dropMails: async (ids) => dropMessages(layout, new Set(ids), 'cluster', Date.now()),
     takeOver: parts.takeOver,
     keepFrom: parts.keepFrom,
     onDoubtful: parts.onDoubtful,

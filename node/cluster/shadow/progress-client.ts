@@ -9,9 +9,9 @@ import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { Extension } from './fence-file.ts';
 import {
-  type MailNews,
-  NEWS_MAX,
+  NOTIFICATIONS_MAX,
   type ProgressCalls,
+  type ProgressNotification,
   type Verdict,
   type VerdictsAnswer,
 } from './local-wire.ts';
@@ -19,8 +19,8 @@ import {
 const GATHER_MS = 20; // What is told later than a kill is delivered twice; told one by one it costs more than the mails.
 const WAITING_MAX = 50_000; // Of a process that does not answer.
 
-export interface NewsClient {
-  tell(news: MailNews): void;
+export interface ProgressClient {
+  tell(notification: ProgressNotification): void;
   tellDoubtful(count: number): void;
   /** null: not answered. */
   verdicts(ids: readonly string[]): Promise<readonly Verdict[] | null>;
@@ -30,17 +30,18 @@ export interface NewsClient {
   close(): Promise<void>;
 }
 
-export function newsClient(layout: Layout, isInCluster: () => boolean): NewsClient {
+export function progressClient(layout: Layout, isInCluster: () => boolean): ProgressClient {
   const ipc = ipcClient(layout.progressSocket, tokenFileOf(layout.progressSocket));
-  let waiting: MailNews[] = [];
+  let waiting: ProgressNotification[] = [];
   let doubtful = 0;
   let timer: NodeJS.Timeout | null = null;
 
   async function flush(): Promise<void> {
     timer = null;
-    const news = waiting.splice(0, NEWS_MAX);
+    const notification = waiting.splice(0, NOTIFICATIONS_MAX);
     try {
-      if (news.length > 0) await ipc.call('news', { news } satisfies ProgressCalls['news']);
+      if (notification.length > 0)
+        await ipc.call('news', { news: notification } satisfies ProgressCalls['news']);
       if (doubtful > 0) {
         const count = doubtful;
         await ipc.call('doubtful', { count } satisfies ProgressCalls['doubtful']);
@@ -57,9 +58,9 @@ export function newsClient(layout: Layout, isInCluster: () => boolean): NewsClie
   }
 
   return {
-    tell(news) {
+    tell(notification) {
       if (!isInCluster()) return;
-      if (waiting.length < WAITING_MAX) waiting.push(news);
+      if (waiting.length < WAITING_MAX) waiting.push(notification);
       plan(GATHER_MS);
     },
     tellDoubtful(count) {

@@ -9,21 +9,21 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { CopyMaker } from './copy-maker.ts';
 import type { Drain } from './drain.ts';
-import type { FenceTeller } from './fence-file.ts';
+import type { FencePublisher } from './fence-file.ts';
 import { arrivingFile } from './local-messages.ts';
 import type { CopyAnswer, ProgressCalls, ShadowCalls, VerdictsAnswer } from './local-wire.ts';
-import type { MailRegistry } from './message-registry.ts';
+import type { MessageRegistry } from './message-registry.ts';
 import type { OwnSpool } from './own-spool.ts';
 import type { Reconcile } from './reconcile.ts';
 
 const READ_BYTES = 64 * 1024; // Read ahead of the line no more than it takes: eight large mails at once stay small.
 
-export interface MailNewsPorts {
+export interface ProgressServerPorts {
   readonly layout: Layout;
-  readonly registry: MailRegistry;
+  readonly registry: MessageRegistry;
   readonly copies: CopyMaker;
   readonly ownSpool: OwnSpool;
-  readonly fence: Pick<FenceTeller, 'extension'>;
+  readonly fence: Pick<FencePublisher, 'extension'>;
   readonly reconcile: Reconcile;
   readonly drain: Pick<Drain, 'isHanding'>;
   /** Whether 250 waits for a copy. */
@@ -35,11 +35,11 @@ export interface MailNewsPorts {
   readonly log: Log;
 }
 
-export interface MailNewsServers {
+export interface ProgressServers {
   stop(): Promise<void>;
 }
 
-export async function serveMailNews(ports: MailNewsPorts): Promise<MailNewsServers> {
+export async function serveProgress(ports: ProgressServerPorts): Promise<ProgressServers> {
   const { layout, registry, copies, ownSpool, reconcile, log } = ports;
   const changed = new Set<string>();
 
@@ -59,8 +59,8 @@ export async function serveMailNews(ports: MailNewsPorts): Promise<MailNewsServe
     return { outcome: end.holder === null ? 'none' : 'copied' };
   }
 
-  function take({ news: told }: ProgressCalls['news']): void {
-    for (const one of told) {
+  function take({ news: notifications }: ProgressCalls['news']): void {
+    for (const one of notifications) {
       const end = registry.apply(one);
       if (end === 'done') {
         changed.delete(one.spoolId);

@@ -2,28 +2,28 @@
  * The promises of all holders of copies not to take over for a while: what a gateway lives on whose
  * lease was not renewed in time.
  */
-import type { MailRegistry } from './message-registry.ts';
+import type { MessageRegistry } from './message-registry.ts';
 import { PROMISE_EVERY_MS, PROMISE_MS } from './timing.ts';
 
 const MS = 1_000_000n;
 
-export interface AskedPromisesPorts {
-  readonly registry: Pick<MailRegistry, 'entries'>;
+export interface PromiseRequestsPorts {
+  readonly registry: Pick<MessageRegistry, 'entries'>;
   /** Gateways that may hold copies nobody knows of. */
-  readonly untold: () => readonly string[];
+  readonly pendingHolders: () => readonly string[];
   readonly nowNs: () => bigint;
   readonly marginMs: number;
   /** null: not answered. */
   readonly askPromise: (node: string, epoch: number, forMs: number) => Promise<boolean | null>;
 }
 
-export class AskedPromises {
-  readonly #ports: AskedPromisesPorts;
+export class PromiseRequests {
+  readonly #ports: PromiseRequestsPorts;
   #untilNs = 0n;
   #promisers: ReadonlySet<string> = new Set();
   #askedNs: bigint | null = null;
 
-  constructor(ports: AskedPromisesPorts) {
+  constructor(ports: PromiseRequestsPorts) {
     this.#ports = ports;
   }
 
@@ -38,11 +38,11 @@ export class AskedPromises {
 
   /** Not more often than every PROMISE_EVERY_MS. */
   async ask(epoch: number): Promise<void> {
-    const { registry, nowNs, marginMs, untold, askPromise } = this.#ports;
+    const { registry, nowNs, marginMs, pendingHolders, askPromise } = this.#ports;
     const nowAtNs = nowNs();
     if (this.#askedNs !== null && nowAtNs - this.#askedNs < BigInt(PROMISE_EVERY_MS) * MS) return;
     this.#askedNs = nowAtNs;
-    const holders = new Set(untold());
+    const holders = new Set(pendingHolders());
     for (const [, { holder }] of registry.entries()) if (holder !== null) holders.add(holder);
     const answers = await Promise.all([...holders].map((node) => askPromise(node, epoch, PROMISE_MS)));
     // A mail copied meanwhile may be with someone who was not asked; from now on it may not (mayHold).

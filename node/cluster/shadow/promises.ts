@@ -7,7 +7,7 @@
  */
 import { join } from 'node:path';
 import { z } from 'zod';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { PROMISE_MS_MAX } from './timing.ts';
 
@@ -48,7 +48,7 @@ export function promisesIn({ folderOf, bootId, nowNs }: PromisesOptions): Promis
 const pathIn = (folder: string): string => join(folder, 'promise.json');
 
 function readPromise(folder: string, bootId: string): bigint {
-  const text = readTextIfThere(pathIn(folder));
+  const text = readTextIfExists(pathIn(folder));
   if (text === null) return 0n;
   const promise = promiseIn(text);
   // The clock of another boot says nothing, nor does a damaged file; it began at zero, and no promise is longer than this.

@@ -14,13 +14,13 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { CopyMaker } from './copy-maker.ts';
 import { readDone } from './done-recipients.ts';
 import type { Drain } from './drain.ts';
-import type { HolderNews } from './holder-notifier.ts';
+import type { HolderNotifier } from './holder-notifier.ts';
 import type { KeptOriginals } from './kept-originals.ts';
-import { arrivingFile, originalOf, ownMails } from './local-messages.ts';
-import type { MailRegistry } from './message-registry.ts';
+import { arrivingFile, localMessages, originalOf } from './local-messages.ts';
+import type { MessageRegistry } from './message-registry.ts';
 import type { OwnSpool } from './own-spool.ts';
 import { RECONCILE_AGAIN_MS, RECONCILE_MS, RECONCILE_MS_MIN } from './timing.ts';
-import { addressesOnHold, quarantinedParts, waitingMails } from './waiting-messages.ts';
+import { addressesOnHold, quarantinedParts, waitingMessages } from './waiting-messages.ts';
 
 const COPIES_AT_ONCE = 4; // Beside the mails that come in.
 const PAUSE_NS_PER_MAIL = 200_000n; // Between comparisons: some twenty times what reading a message's state takes.
@@ -29,9 +29,9 @@ const MS = 1_000_000n;
 
 export interface ReconcilePorts {
   readonly layout: Layout;
-  readonly registry: MailRegistry;
+  readonly registry: MessageRegistry;
   readonly copies: CopyMaker;
-  readonly news: HolderNews;
+  readonly news: HolderNotifier;
   readonly kept: Pick<KeptOriginals, 'end'>;
   readonly ownSpool: () => Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain'>;
   readonly drain: () => Pick<Drain, 'isHanding' | 'isHolding'>;
@@ -136,7 +136,7 @@ export class Reconcile {
   async #readDisk(beganNs: bigint): Promise<void> {
     const { registry, layout } = this.#ports;
     const ownSpool = this.#ports.ownSpool();
-    const first = await ownMails(layout);
+    const first = await localMessages(layout);
     await ownSpool.dropAgain([...first.live]);
     for (const id of first.live) {
       if (registry.get(id) || ownSpool.isDropped(id)) continue;
@@ -144,13 +144,13 @@ export class Reconcile {
       const done = readDone(layout, id);
       if (done) registry.learn({ spoolId: id, recipients: [...done.recipients], left: [...done.left] });
     }
-    const second = await ownMails(layout);
+    const second = await localMessages(layout);
     const here = first.live.union(second.live);
     for (const id of [...registry.ids()]) if (!here.has(id) && this.#isOld(id, beganNs)) this.done(id);
     for (const id of second.kept) if (!here.has(id) && !registry.get(id)) this.done(id);
     this.#standIns = new Map();
     this.#withoutOriginal.clear();
-    const waiting = waitingMails(layout);
+    const waiting = waitingMessages(layout);
     const quarantined = quarantinedParts(layout);
     const onHold = addressesOnHold(layout, (queueId) => this.#ports.drain().isHolding(queueId));
     for (const id of new Set([...waiting.keys(), ...onHold.keys()])) {
@@ -166,12 +166,12 @@ export class Reconcile {
 
   /** Brings the holder of the message up to date. */
   tellProgress(id: string): void {
-    const { registry, news } = this.#ports;
+    const { registry, news: notification } = this.#ports;
     const holder = registry.get(id)?.holder;
     const progress = holder ? registry.progressOf(id) : null;
     if (!holder || !progress) return;
-    registry.toldProgress(progress);
-    news.progress(holder, progress);
+    registry.progressSent(progress);
+    notification.progress(holder, progress);
   }
 
   /** The messages that no running gateway has a copy of. */
@@ -199,27 +199,27 @@ export class Reconcile {
     askedNs: bigint,
     strangers: Map<string, bigint>,
   ): void {
-    const { registry, news } = this.#ports;
+    const { registry, news: notification } = this.#ports;
     for (const id of held) {
-      const mail = registry.get(id);
-      if (!mail) {
+      const message = registry.get(id);
+      if (!message) {
         // Perhaps it is being accepted now.
         const sinceNs = this.#strangers.get(`${node} ${id}`) ?? askedNs;
-        if (askedNs - sinceNs >= BigInt(RECONCILE_AGAIN_MS) * MS) news.discard(node, id);
+        if (askedNs - sinceNs >= BigInt(RECONCILE_AGAIN_MS) * MS) notification.discard(node, id);
         else strangers.set(`${node} ${id}`, sinceNs);
-      } else if (mail.holder === null) this.#copied(id, node);
-      else if (mail.holder !== node) news.discard(node, id);
+      } else if (message.holder === null) this.#copied(id, node);
+      else if (message.holder !== node) notification.discard(node, id);
     }
-    for (const [id, mail] of registry.entries()) {
-      if (mail.holder === node && mail.sinceNs < askedNs && !held.has(id)) registry.note(id, null);
+    for (const [id, message] of registry.entries()) {
+      if (message.holder === node && message.sinceNs < askedNs && !held.has(id)) registry.note(id, null);
     }
   }
 
   /** Nothing is left to be done of a mail. */
   done(id: string): void {
-    const { registry, news, kept } = this.#ports;
+    const { registry, news: notification, kept } = this.#ports;
     const holder = registry.get(id)?.holder;
-    if (holder) news.discard(holder, id);
+    if (holder) notification.discard(holder, id);
     this.#discardAway(id, null);
     registry.forget(id);
     kept.end(id, this.#copying);
@@ -244,7 +244,7 @@ export class Reconcile {
 
   /** Its holder was gone, or has not answered that it has discarded it. */
   mayBeHeld(id: string): boolean {
-    return this.#away.has(id) || this.#ports.news.isUntold(id);
+    return this.#away.has(id) || this.#ports.news.hasPending(id);
   }
 
   /** A holder that is gone holds nothing; when it is back it has copies that nobody wants any more. */
@@ -301,8 +301,8 @@ export class Reconcile {
       });
     // After a takeover the return sees to it whose the mail is.
     if (end === 'deposed' || end.holder === null) return;
-    const mail = this.#ports.registry.get(id);
-    if (mail) this.#copied(id, end.holder);
+    const message = this.#ports.registry.get(id);
+    if (message) this.#copied(id, end.holder);
     else this.#ports.news.discard(end.holder, id); // Done meanwhile.
   }
 }

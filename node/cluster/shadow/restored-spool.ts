@@ -10,11 +10,11 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { ownMails } from './local-messages.ts';
+import { localMessages } from './local-messages.ts';
 
 const RETRY_MS = 1000;
 
@@ -29,7 +29,7 @@ const stateSchema = z.object({
 const pathOf = (layout: Layout): string => join(layout.shadow, 'restored.json');
 
 export async function markRestored(layout: Layout): Promise<void> {
-  const { live } = await ownMails(layout);
+  const { live } = await localMessages(layout);
   mkdirSync(layout.shadow, { recursive: true, mode: FOLDER_MODE });
   writeDurable(pathOf(layout), JSON.stringify({ v: 1, ids: [...live], settled: [] }));
 }
@@ -52,7 +52,7 @@ export class RestoredSpool {
 
   constructor(ports: RestoredSpoolPorts) {
     this.#ports = ports;
-    const text = readTextIfThere(pathOf(ports.layout));
+    const text = readTextIfExists(pathOf(ports.layout));
     this.#state = text === null ? null : stateSchema.parse(JSON.parse(text));
   }
 

@@ -90,12 +90,12 @@ function copyClient(layout: Layout): CopyClient {
       const late = new Promise<'none'>((resolve) => {
         timer = setTimeout(resolve, limitMs, 'none');
       });
-      const asked = ipc.call<CopyAnswer>('copy', request).then(
+      const query = ipc.call<CopyAnswer>('copy', request).then(
         ({ outcome }) => outcome,
         () => 'none' as const,
       );
       try {
-        return await Promise.race([asked, late]);
+        return await Promise.race([query, late]);
       } finally {
         clearTimeout(timer);
       }

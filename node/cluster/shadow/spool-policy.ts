@@ -38,7 +38,7 @@ export function spoolPolicyFrom(path: string, onError: (error: Error) => void): 
   let version = '';
   let checkedMs = Number.NEGATIVE_INFINITY;
 
-  function look(): void {
+  function check(): void {
     try {
       const { ino, mtimeMs, size } = statSync(path);
       const found = `${ino} ${mtimeMs} ${size}`;
@@ -61,7 +61,7 @@ export function spoolPolicyFrom(path: string, onError: (error: Error) => void): 
       const nowMs = performance.now();
       if (nowMs - checkedMs >= CHECK_MS) {
         checkedMs = nowMs;
-        look();
+        check();
       }
       return policy;
     },

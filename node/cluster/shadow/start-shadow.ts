@@ -2,7 +2,7 @@
  * The replicated spool within the process `peer`: copies of accepted mails on other gateways, and theirs here.
  *
  * What it tells: `spool/shadow.json` to `receive` and `protect`, `spool/fence.json` to `send`, counts to who asks. What it
- * is told: news over two sockets (mail-news.ts), requests of other gateways by its routes.
+ * is told: news over two sockets (progress-server.ts), requests of other gateways by its routes.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -13,14 +13,14 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { copyReach } from './copy-reach.ts';
 import { type ShadowCounts, writeCounts } from './counts-file.ts';
 import { drainRoute } from './drain-protocol.ts';
-import { ToldToLeave } from './drain-trigger.ts';
+import { DrainTrigger } from './drain-trigger.ts';
 import { bootId } from './fence-file.ts';
 import { type HolderSide, holderSide } from './holder-side.ts';
 import { leftovers } from './leftovers.ts';
 import { originalOf } from './local-messages.ts';
 import { lostHolders } from './lost-holders.ts';
 import { ownerSide } from './owner-side.ts';
-import { serveMailNews } from './progress-server.ts';
+import { serveProgress } from './progress-server.ts';
 import type { ShadowPorts, SidePorts } from './shadow-ports.ts';
 import { uncopiedRoute } from './uncopied.ts';
 
@@ -48,9 +48,9 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     registry.get(id) !== undefined || originalOf(layout, id) !== null;
   const holder: HolderSide = holderSide(side, {
     admit: (ids) => admit(ids),
-    onAdopting(mails) {
-      adopted += mails.length;
-      for (const progress of mails) {
+    onAdopting(messages) {
+      adopted += messages.length;
+      for (const progress of messages) {
         registry.note(progress.spoolId, null);
         registry.learn(progress);
       }
@@ -66,23 +66,23 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   const owner = ownerSide(side, {
     takeOver: (node) => holder.takeover.takeOver(node),
     async keepFrom(node, ids) {
-      const stand = holder.takeover.standOf(node);
-      if (stand !== null && stand.owner === view?.self)
-        await holder.notesOf(node).noteAdopted(ids, stand.epoch, stand.owner, stand.epoch - 1);
+      const state = holder.takeover.standOf(node);
+      if (state !== null && state.owner === view?.self)
+        await holder.notesOf(node).noteAdopted(ids, state.epoch, state.owner, state.epoch - 1);
     },
     onDoubtful,
   });
   const { registry, ownSpool, reconcile, drain, restored } = owner;
   const admit = leftovers(layout, ownSpool);
   const isSuperseded = (): boolean => view?.superseded === true;
-  const told = new ToldToLeave(drain, () => performance.now());
+  const drainTrigger = new DrainTrigger(drain, () => performance.now());
   const reach = copyReach(side);
   const lost = lostHolders(
     side.nowNs,
     (node) => reconcile.holderLost(node),
     () => reconcile.compareSoon(),
   );
-  const servers = await serveMailNews({
+  const servers = await serveProgress({
     ...owner,
     layout,
     log,
@@ -93,7 +93,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   });
   const following = cluster.follow((now) => {
     view = now;
-    told.look(now);
+    drainTrigger.look(now);
     ownSpool.onView(now);
     owner.publishPolicy();
     void holder.takeover.look(now);
@@ -107,16 +107,16 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     leaving: drain.isDraining,
     refusing: isSuperseded() || (owner.mode() === 'require' && reach.nobody),
   });
-  let toldCounts = '';
-  const tellCounts = (): void => {
+  let lastCounts = '';
+  const publishCounts = (): void => {
     const text = JSON.stringify(counts());
-    if (text === toldCounts) return;
+    if (text === lastCounts) return;
     writeCounts(layout.shadowCounts, counts());
-    toldCounts = text;
+    lastCounts = text;
   };
   const tick = async (): Promise<void> => {
     await ownSpool.tick();
-    if (view !== null) told.look(view);
+    if (view !== null) drainTrigger.look(view);
     await drain.tick().catch((error: Error) => {
       log.error({ error: error.message }, 'mails were not handed over');
     });
@@ -126,7 +126,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     void holder.takeover.look(null);
     if (view !== null && !ownSpool.isReturning) void reconcile.compareWhenDue();
     void reconcile.copyAgain();
-    tellCounts();
+    publishCounts();
   };
   const stopTicks = poll(TICK_MS, tick, (error) =>
     log.error({ error: error.message }, 'copies of mails were not looked after'),

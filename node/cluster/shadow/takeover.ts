@@ -14,7 +14,7 @@ import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port
 import type { CopyStore } from './copy-store.ts';
 import type { Promises } from './promises.ts';
 
-export interface SpoolStand {
+export interface SpoolState {
   readonly epoch: number;
   readonly owner: string;
 }
@@ -27,7 +27,7 @@ export interface TakeoverPorts {
    * Brings copies below the stand's epoch into the own line, as far as they are this gateway's. Rejects when it could
    * not; asked again then.
    */
-  readonly adopt: (owner: string, epoch: number, stand: SpoolStand) => Promise<void>;
+  readonly adopt: (owner: string, epoch: number, state: SpoolState) => Promise<void>;
   /** The own claim, which is tried next, follows that of a gateway that died in its turn; durable when it resolves. */
   readonly onFollowed: (owner: string, epoch: number, before: string) => Promise<void>;
   readonly log: Log;
@@ -37,7 +37,7 @@ export class Takeover {
   readonly #ports: TakeoverPorts;
   readonly #busy = new Map<string, 'claiming' | 'adopting'>();
   /** What stands after own claims, until the view says it too. */
-  readonly #claimed = new Map<string, SpoolStand>();
+  readonly #claimed = new Map<string, SpoolState>();
   #view: ClusterView | null = null;
 
   constructor(ports: TakeoverPorts) {
@@ -45,19 +45,19 @@ export class Takeover {
   }
 
   /** The newest that is known of a gateway's spool; null when nothing is. */
-  standOf(owner: string): SpoolStand | null {
+  standOf(owner: string): SpoolState | null {
     const member = this.#gateway(owner);
-    const told = member ? { epoch: member.spoolEpoch, owner: member.spoolOwner } : null;
+    const published = member ? { epoch: member.spoolEpoch, owner: member.spoolOwner } : null;
     const claimed = this.#claimed.get(owner) ?? null;
-    if (told === null || claimed === null) return told ?? claimed;
-    return told.epoch >= claimed.epoch ? told : claimed;
+    if (published === null || claimed === null) return published ?? claimed;
+    return published.epoch >= claimed.epoch ? published : claimed;
   }
 
   /** What refuses a request of a spool's owner under `epoch`: another stand; null when it is the owner's. */
-  refusalOf(owner: string, epoch: number): SpoolStand | null {
-    const stand = this.standOf(owner);
-    if (stand === null) return null;
-    return stand.epoch > epoch || (stand.epoch === epoch && stand.owner !== owner) ? stand : null;
+  refusalOf(owner: string, epoch: number): SpoolState | null {
+    const state = this.standOf(owner);
+    if (state === null) return null;
+    return state.epoch > epoch || (state.epoch === epoch && state.owner !== owner) ? state : null;
   }
 
   /** May not be promised to leave it alone: it is being taken over now. */
@@ -77,12 +77,12 @@ export class Takeover {
     if (epochs.length === 0) return;
     try {
       await this.#claim(owner);
-      const stand = this.standOf(owner);
+      const state = this.standOf(owner);
       // Who has promised leaves also to others what they have claimed: the owner may be delivering it.
-      if (stand === null || (stand.owner !== owner && !this.#ports.promises.mayClaim(owner))) return;
+      if (state === null || (state.owner !== owner && !this.#ports.promises.mayClaim(owner))) return;
       this.#busy.set(owner, 'adopting');
       for (const { epoch } of epochs) {
-        if (epoch < stand.epoch) await this.#ports.adopt(owner, epoch, stand);
+        if (epoch < state.epoch) await this.#ports.adopt(owner, epoch, state);
       }
     } catch (error) {
       this.#ports.log.warn({ owner, error: (error as Error).message }, 'takeover did not succeed yet');
@@ -100,8 +100,8 @@ export class Takeover {
         this.#busy.delete(node);
       }
     }
-    const stand = this.standOf(node);
-    return stand !== null && stand.owner !== node;
+    const state = this.standOf(node);
+    return state !== null && state.owner !== node;
   }
 
   /** Also one that was removed: what it had accepted is still to be delivered. */
@@ -116,15 +116,15 @@ export class Takeover {
   }
 
   async #claim(owner: string): Promise<void> {
-    const stand = this.standOf(owner);
-    if (stand === null || stand.owner === this.#view?.self) return;
-    const mayBeClaimed = this.#isGone(owner) && this.#isGone(stand.owner);
+    const state = this.standOf(owner);
+    if (state === null || state.owner === this.#view?.self) return;
+    const mayBeClaimed = this.#isGone(owner) && this.#isGone(state.owner);
     if (!mayBeClaimed || !this.#ports.promises.mayClaim(owner)) return;
     this.#busy.set(owner, 'claiming');
     // Noted first: the engine forgets who had it, and its answer may be lost.
-    if (stand.owner !== owner) await this.#ports.onFollowed(owner, stand.epoch + 1, stand.owner);
-    const stands = await this.#ports.cluster.claimSpool(owner, stand.epoch);
-    if (stands.epoch <= stand.epoch) return;
+    if (state.owner !== owner) await this.#ports.onFollowed(owner, state.epoch + 1, state.owner);
+    const stands = await this.#ports.cluster.claimSpool(owner, state.epoch);
+    if (stands.epoch <= state.epoch) return;
     this.#claimed.set(owner, { epoch: stands.epoch, owner: stands.owner });
     this.#ports.log.warn({ owner, epoch: stands.epoch, by: stands.owner }, 'spool was taken over');
   }

@@ -1,7 +1,7 @@
 /** `GET uncopied`: the messages of a gateway that no other gateway has a copy of. */
 import { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonAnswer, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 
 export const UNCOPIED_TIMEOUT_MS = 1000; // The cluster status waits for it.
 const IDS_MAX = 20;
@@ -26,13 +26,13 @@ export function uncopiedRoute(ports: {
   async function handle(): ReturnType<PeerRoute['handle']> {
     const ids = ports.uncopied();
     const withoutOriginal = ids.filter((id) => ports.lacksOriginal(id)).length;
-    return jsonAnswer({ count: ids.length, ids: ids.slice(0, IDS_MAX), withoutOriginal } satisfies Uncopied);
+    return jsonReply({ count: ids.length, ids: ids.slice(0, IDS_MAX), withoutOriginal } satisfies Uncopied);
   }
   return { method: 'GET', prefix: 'uncopied', handle };
 }
 
 /** Null when the gateway does not respond, or runs an earlier release. */
-export async function askUncopied(
+export async function fetchUncopied(
   client: Pick<PeerClient, 'request'>,
   node: string,
 ): Promise<Uncopied | null> {

@@ -13,7 +13,7 @@ import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { namesIn } from './local-messages.ts';
 import type { QuarantinedPart } from './progress.ts';
 
-export interface WaitingMail {
+export interface WaitingMessage {
   readonly addresses: Set<string>;
   /** The quarantined file, when nothing else is left of the message. It can stand in for the original. */
   onlyFile: string | null;
@@ -27,47 +27,47 @@ export function addressesOnHold(
   layout: Layout,
   isHeldByDrain: (queueId: string) => boolean,
 ): Map<string, string[]> {
-  const mails = new Map<string, string[]>();
+  const messages = new Map<string, string[]>();
   for (const state of listQueue(layout).deferred) {
     const spoolId = spoolIdIn(state.queueId);
     if (spoolId === null || state.kind !== 'mail') continue;
     const isOnHold =
       state.held && state.heldUntilMs === undefined && !isQuarantined(state) && !isHeldByDrain(state.queueId);
     const addresses = isOnHold ? waitingOf(state) : [];
-    mails.set(spoolId, [...(mails.get(spoolId) ?? []), ...addresses]);
+    messages.set(spoolId, [...(messages.get(spoolId) ?? []), ...addresses]);
   }
   for (const { spoolId, held } of heldMails(layout)) {
     if (!held) continue;
     const addresses = held.reason === STOPPED || held.rule !== undefined ? held.recipients : [];
-    mails.set(spoolId, [...(mails.get(spoolId) ?? []), ...addresses]);
+    messages.set(spoolId, [...(messages.get(spoolId) ?? []), ...addresses]);
   }
-  return mails;
+  return messages;
 }
 
 /** For each message, the parts that rules have quarantined. */
 export function quarantinedParts(layout: Layout): Map<string, QuarantinedPart[]> {
-  const mails = new Map<string, QuarantinedPart[]>();
+  const messages = new Map<string, QuarantinedPart[]>();
   for (const { spoolId, held } of heldMails(layout)) {
     if (held?.rule === undefined) continue;
     const { recipients, rule, reason } = held;
-    mails.set(spoolId, [...(mails.get(spoolId) ?? []), { recipients, rule, reason }]);
+    messages.set(spoolId, [...(messages.get(spoolId) ?? []), { recipients, rule, reason }]);
   }
-  return mails;
+  return messages;
 }
 
 const waitingOf = ({ recipients }: QueuedState): string[] =>
   recipients.flatMap(({ state, address }) => (state === 'waiting' ? [address] : []));
 
-export function waitingMails(layout: Layout): Map<string, WaitingMail> {
-  const mails = new Map<string, WaitingMail>();
+export function waitingMessages(layout: Layout): Map<string, WaitingMessage> {
+  const messages = new Map<string, WaitingMessage>();
   const unclear = new Set<string | null>();
 
   function add(spoolId: string, addresses: readonly string[], file: string | null): void {
     if (addresses.length === 0) unclear.add(spoolId);
-    const mail = mails.get(spoolId) ?? { addresses: new Set(), onlyFile: file };
-    if (mail.onlyFile !== file) mail.onlyFile = null;
-    for (const address of addresses) mail.addresses.add(address);
-    mails.set(spoolId, mail);
+    const message = messages.get(spoolId) ?? { addresses: new Set(), onlyFile: file };
+    if (message.onlyFile !== file) message.onlyFile = null;
+    for (const address of addresses) message.addresses.add(address);
+    messages.set(spoolId, message);
   }
 
   function readSpool(): void {
@@ -84,6 +84,6 @@ export function waitingMails(layout: Layout): Map<string, WaitingMail> {
   }
   for (const name of [...fresh, ...namesIn(layout.queueReports)]) unclear.add(spoolIdIn(name));
   readSpool();
-  for (const id of unclear) if (id !== null) mails.delete(id);
-  return mails;
+  for (const id of unclear) if (id !== null) messages.delete(id);
+  return messages;
 }

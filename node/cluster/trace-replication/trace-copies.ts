@@ -11,8 +11,8 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
-  jsonAnswer,
-  type PeerAnswer,
+  jsonReply,
+  type PeerReply,
   type PeerRequest,
   type PeerRoute,
   wholeBody,
@@ -62,14 +62,14 @@ export function traceCopies(root: string): TraceCopies {
     return known;
   }
 
-  async function put({ from, path, query, body }: PeerRequest): Promise<PeerAnswer> {
+  async function put({ from, path, query, body }: PeerRequest): Promise<PeerReply> {
     const [owner = '', name = ''] = path;
     const journal = JOURNALS.find((one) => one === name);
     const at = query.get('at') ?? '';
     if (owner !== from || journal === undefined || !PLACE.test(at)) return { status: 400 };
     const copy = copyOf(owner, journal);
     if (copy.at === null ? query.get('from') !== 'start' : query.get('from') !== copy.at) {
-      return jsonAnswer({ at: copy.at }, 409);
+      return jsonReply({ at: copy.at }, 409);
     }
     const lines = await wholeBody(body, PIECE_BYTES_MAX);
     if (lines === null) return { status: 413 };

@@ -4,7 +4,7 @@ import { BlockList, isIP, SocketAddress } from 'node:net';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { LinkSettings, NetworkChange } from './network-change.ts';
@@ -84,7 +84,7 @@ export async function planChange(
     await runProgram(root, 'systemctl', 'is-active', service).catch(() => {
       throw new NetworkRefusal(`This change needs ${service}, which does not run on this machine.`);
     });
-  const now = (path: string): string | null => readTextIfThere(join(root, path));
+  const now = (path: string): string | null => readTextIfExists(join(root, path));
   const texts = (await ipLinks(root)).map(({ ifname, ifindex }): [string, string] => {
     const file = networkFileOf(root, ifindex);
     return [ifname, (file && now(file)) ?? ''];

@@ -5,7 +5,7 @@
  * restart of the machine nor a wrong clock can make a trial stay. The time is counted by the monotonic clock.
  */
 import { join } from 'node:path';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { applyPlan, type NetworkPlan, NetworkRefusal, planChange, tookEffect } from './apply-network.ts';
@@ -34,7 +34,7 @@ export class NetworkTrials implements Omit<NetworkKeeper, 'state'> {
     this.#root = root;
     this.#file = join(root, 'var/lib/sealgate-network/trial.json');
     this.#log = log;
-    this.#kept = JSON.parse(readTextIfThere(this.#file) ?? '{"open":null,"last":null}') as Kept;
+    this.#kept = JSON.parse(readTextIfExists(this.#file) ?? '{"open":null,"last":null}') as Kept;
   }
 
   async trials(): ReturnType<NetworkKeeper['trials']> {

@@ -4,7 +4,7 @@ import { existsSync, globSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { LinkSettings } from './network-change.ts';
 
 const PROGRAM_MS = 30_000; // A service of the system restarts within seconds.
@@ -63,8 +63,8 @@ const SPECIAL =
 
 /** The file by which systemd-networkd has set it up; null: it has not. */
 export function networkFileOf(root: string, index: number): string | null {
-  const told = readTextIfThere(join(root, 'run/systemd/netif/links', String(index))) ?? '';
-  return /^ADMIN_STATE=unmanaged$/m.test(told) ? null : (/^NETWORK_FILE=(.+)$/m.exec(told)?.[1] ?? null);
+  const state = readTextIfExists(join(root, 'run/systemd/netif/links', String(index))) ?? '';
+  return /^ADMIN_STATE=unmanaged$/m.test(state) ? null : (/^NETWORK_FILE=(.+)$/m.exec(state)?.[1] ?? null);
 }
 
 function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): LinkState {
@@ -103,7 +103,7 @@ function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): Link
 /** Empty also where it is root's alone. */
 function readable(path: string): string {
   try {
-    return readTextIfThere(path) ?? '';
+    return readTextIfExists(path) ?? '';
   } catch {
     return '';
   }

@@ -3,7 +3,7 @@
  * there. Whoever comes second is refused, with the name of the first, which notices nothing.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { type Holder, isLocked, lastHolder, takeLock } from './process-lock.ts';
 
@@ -14,7 +14,7 @@ const POLL_MS = 50;
 export class OwnedError extends Error {}
 
 /** For `sealgate start`; `names` are the processes that it is going to start. */
-export async function ownFolder({ layout }: ProcessContext, names: readonly string[]): Promise<void> {
+export async function claimDataFolder({ layout }: ProcessContext, names: readonly string[]): Promise<void> {
   const { root } = layout;
   refuseCopy(root, START);
   if (!takeLock(root, START, false)) throw runsAlready(root, 'Sealgate', START);
@@ -24,23 +24,23 @@ export async function ownFolder({ layout }: ProcessContext, names: readonly stri
       throw runsAlready(root, `The process ${name}`, name);
   }
   // Versions before these locks have none.
-  if (!isLocked(root, 'ledger') && (await answers({ path: layout.ledgerSocket })))
+  if (!isLocked(root, 'ledger') && (await isListening({ path: layout.ledgerSocket })))
     throw new OwnedError(
       `Another Sealgate runs on the data folder ${root}, of an earlier version. Stop it first.`,
     );
 }
 
 /** For one process: under `start` it waits for the end of the one before, which may finish its last mail. */
-export async function ownPart(
+export async function claimProcess(
   { layout, log }: ProcessContext,
   name: string,
   supervised: boolean,
 ): Promise<void> {
   const { root } = layout;
   if (!supervised) refuseCopy(root, name);
-  for (let told = false; !takeLock(root, name, supervised); told = true) {
+  for (let isLogged = false; !takeLock(root, name, supervised); isLogged = true) {
     if (!supervised) throw runsAlready(root, `The process ${name}`, name);
-    if (!told) log.warn({ pid: lastHolder(root, name)?.pid }, 'waits for the end of the process before');
+    if (!isLogged) log.warn({ pid: lastHolder(root, name)?.pid }, 'waits for the end of the process before');
     await wait(POLL_MS);
   }
 }

@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
-import { connectToUnit, unitNameOf, writeUnitWords } from '#node/platform/runtime/unit.ts';
+import { connectToUnit, unitNameOf, writeUnitVariables } from '#node/platform/runtime/unit.ts';
 import { passLine, passLines } from '#node/platform/syslog/forward-log.ts';
 import {
   SETTINGS_FOLLOW_VARIABLE,
-  type StartNews,
-  type UnitNews,
-  type UnitOrder,
+  type StartResult,
+  type UnitMessage,
+  type UnitRequest,
 } from './supervisor-link.ts';
 
 /** Of `sealgate.service`; each process may read it. */
@@ -20,7 +20,7 @@ const NEWS_BYTES_MAX = 256 * 1024;
 const EARLY_AGAIN_MS = 50;
 const EARLY_TRIES = 3;
 
-export interface LaunchOrder {
+export interface LaunchRequest {
   readonly name: string;
   /** For Node. */
   readonly words: readonly string[];
@@ -29,7 +29,7 @@ export interface LaunchOrder {
   readonly forwards: boolean;
   /** Null: it reads the file itself. */
   readonly settings: Settings | null;
-  onNews(news: StartNews): void;
+  onNews(notification: StartResult): void;
   onFault(error: Error): void;
   /** Once, and never before the launch has returned. */
   onEnd(how: Readonly<Record<string, unknown>>): void;
@@ -48,7 +48,7 @@ export function launchChild({
   onNews,
   onFault,
   onEnd,
-}: LaunchOrder): Launched {
+}: LaunchRequest): Launched {
   const child = spawn(process.execPath, words, {
     stdio: ['ignore', 'inherit', forwards ? 'pipe' : 'inherit', 'ipc'],
     env: {
@@ -60,7 +60,7 @@ export function launchChild({
   });
   if (settings && child.connected) child.send(settings, () => {}); // Only a child that has ended does not get them.
   if (child.stderr) passLines(child.stderr);
-  child.once('message', (news) => onNews(news as StartNews));
+  child.once('message', (notification) => onNews(notification as StartResult));
   const { pid } = child;
   child.on('error', (error) => {
     onFault(error);
@@ -79,7 +79,7 @@ export function launchUnit({
   onNews,
   onFault,
   onEnd,
-}: LaunchOrder): Launched {
+}: LaunchRequest): Launched {
   const unit = `${unitNameOf(name)}.service`;
   const ended = (): void => onEnd({ see: `journalctl -u ${unit}` });
   let pid: number | null = null;
@@ -90,10 +90,10 @@ export function launchUnit({
     const own = connectToUnit(name);
     socket = own;
     const read = frameReader(take, () => NEWS_BYTES_MAX);
-    own.write(encodeFrame({ forwards, settings } satisfies UnitOrder));
-    own.on('data', (piece) => {
+    own.write(encodeFrame({ forwards, settings } satisfies UnitRequest));
+    own.on('data', (chunk) => {
       try {
-        read(piece);
+        read(chunk);
       } catch (error) {
         onFault(error as Error);
         kill();
@@ -109,10 +109,10 @@ export function launchUnit({
   }
 
   function take(message: unknown): void {
-    const told = message as UnitNews;
-    if ('pid' in told) pid ??= Number(told.pid);
-    else if ('line' in told) passLine(String(told.line));
-    else onNews(told.news);
+    const report = message as UnitMessage;
+    if ('pid' in report) pid ??= Number(report.pid);
+    else if ('line' in report) passLine(String(report.line));
+    else onNews(report.news);
   }
 
   function kill(): void {
@@ -131,7 +131,7 @@ export function launchUnit({
     const variables = Object.entries(environment).flatMap(([key, value]) =>
       value ? [`${key}=${value}`] : [],
     );
-    writeUnitWords(`${WORDS_FOLDER}/${name}.words`, [...variables, process.execPath, ...words]);
+    writeUnitVariables(`${WORDS_FOLDER}/${name}.words`, [...variables, process.execPath, ...words]);
     call(EARLY_TRIES);
   } catch (error) {
     onFault(error as Error);

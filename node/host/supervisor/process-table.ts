@@ -11,8 +11,8 @@ import { publishPermissions } from '#node/partners/key-server/permissions.ts';
 import { portalPermissions } from '#node/partners/portal/permissions.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { lives } from '#node/platform/ipc/heartbeat.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isAlive } from '#node/platform/ipc/heartbeat.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { isLocked } from './process-lock.ts';
 
 interface ProcessRow {
@@ -32,97 +32,97 @@ const TABLE = {
     need: 'accept',
     isWanted: always,
     permissions: null,
-    answers: (_, l) => answers({ path: l.ledgerSocket }),
+    answers: (_, l) => isListening({ path: l.ledgerSocket }),
   },
   /** Before `keys`, which asks it. */
   hsm: {
     need: 'beside',
     isWanted: ({ hsm }) => hsm !== undefined,
     permissions: null, // It loads a vendor's library.
-    answers: (_, l) => answers({ path: l.hsmSocket }),
+    answers: (_, l) => isListening({ path: l.hsmSocket }),
   },
   keys: {
     need: 'accept',
     isWanted: always,
     permissions: null,
-    answers: (_, l) => answers({ path: l.keysSocket }),
+    answers: (_, l) => isListening({ path: l.keysSocket }),
   },
   /** From the moment on that this gateway has joined a cluster or made one. */
   peer: {
     need: 'beside',
     isWanted: (_, l) => existsSync(l.clusterFile),
     permissions: null,
-    answers: (_, l) => answers({ path: l.shadowSocket }),
+    answers: (_, l) => isListening({ path: l.shadowSocket }),
   },
   mailbox: {
     need: 'beside',
     isWanted: ({ tryOut }) => tryOut,
     permissions: null,
-    answers: (_, l) => answers({ path: l.mailboxSocket }),
+    answers: (_, l) => isListening({ path: l.mailboxSocket }),
   },
   send: {
     need: 'deliver',
     isWanted: always,
     permissions: sendPermissions,
-    answers: (_, l) => lives(l.sendPulseSocket),
+    answers: (_, l) => isAlive(l.sendPulseSocket),
   },
   protect: {
     need: 'accept',
     isWanted: always,
     permissions: null,
-    answers: (_, l) => lives(l.protectPulseSocket),
+    answers: (_, l) => isAlive(l.protectPulseSocket),
   },
   fetch: {
     need: 'beside',
     isWanted: always,
     permissions: null,
-    answers: (_, l) => answers({ path: l.fetchSocket }),
+    answers: (_, l) => isListening({ path: l.fetchSocket }),
   },
   validate: {
     need: 'deliver',
     isWanted: always,
     permissions: null,
-    answers: (_, l) => answers({ path: l.validateSocket }),
+    answers: (_, l) => isListening({ path: l.validateSocket }),
   },
   render: {
     need: 'beside',
     isWanted: ({ render }) => render !== undefined,
     permissions: null, // It starts programs.
-    answers: (_, l) => answers({ path: l.renderSocket }),
+    answers: (_, l) => isListening({ path: l.renderSocket }),
   },
   web: {
     need: 'beside',
     isWanted: always,
     permissions: null,
-    answers: (_, l) => answers({ path: l.webSocket }),
+    answers: (_, l) => isListening({ path: l.webSocket }),
   },
   portal: {
     need: 'beside',
     isWanted: ({ portal }) => portal !== undefined,
     permissions: portalPermissions,
     answers: async ({ portal }) =>
-      portal !== undefined && answers({ host: portal.address, port: portal.port }),
+      portal !== undefined && isListening({ host: portal.address, port: portal.port }),
   },
   webmail: {
     need: 'beside',
     isWanted: ({ webmail }) => webmail !== undefined,
     permissions: null, // It starts a process for each partner who is signed in, and gives it rights of its own.
     answers: async ({ webmail }) =>
-      webmail !== undefined && answers({ host: webmail.address, port: webmail.port }),
+      webmail !== undefined && isListening({ host: webmail.address, port: webmail.port }),
   },
   publish: {
     need: 'beside',
     isWanted: ({ publish }) => publish !== undefined,
     permissions: publishPermissions,
     answers: async ({ publish }) =>
-      publish !== undefined && answers({ host: publish.address, port: publish.port }),
+      publish !== undefined && isListening({ host: publish.address, port: publish.port }),
   },
   receive: {
     need: 'accept',
     isWanted: always,
     permissions: receivePermissions,
     answers: async ({ receive }) => {
-      const all = receive.listeners.map(({ address, port }) => answers({ host: address, port }));
+      const all = receive.listeners.map(({ address, port }) => isListening({ host: address, port }));
       return (await Promise.all(all)).every(Boolean);
     },
   },

@@ -7,8 +7,8 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { isWanted, PROCESS_NAMES, type ProcessName } from './process-table.ts';
-import type { KeptProcess } from './supervised-process.ts';
-import type { FailedStart, RestartAnswer, RestartReport, WayBack } from './supervisor-client.ts';
+import type { SupervisedProcess } from './supervised-process.ts';
+import type { FailedStart, RestartReport, RestartResponse, Rollback } from './supervisor-client.ts';
 
 const ANSWER_LEAVES_MS = 1000; // For `web` to record the act and to answer the browser before it is stopped.
 
@@ -24,7 +24,7 @@ const READS_ONLY: Partial<Record<ProcessName, readonly (keyof Settings)[]>> = {
 };
 
 interface Supervised {
-  readonly processes: ReadonlyMap<ProcessName, KeptProcess>;
+  readonly processes: ReadonlyMap<ProcessName, SupervisedProcess>;
   readonly started: Promise<unknown>;
   readSettings(): Settings;
   /** From now on processes get their rights by these. */
@@ -87,11 +87,11 @@ export async function serveRestarts(
   let turn: Promise<unknown> = supervised.started;
   const { read, outdated, renew } = restarter(context, supervised, () => closed);
 
-  type Tell = (answer: RestartAnswer) => void;
+  type Tell = (response: RestartResponse) => void;
   async function carryOut(
     chosen: (settings: Settings) => ProcessName[],
-    tell: Tell,
-    wayBack?: WayBack,
+    notify: Tell,
+    wayBack?: Rollback,
   ): Promise<void> {
     const settings = read();
     // Not any file that the caller names: this user decides what each process runs.
@@ -103,7 +103,7 @@ export async function serveRestarts(
     const stopped = names.filter((name) => !restarted.includes(name));
     const report = (failed: FailedStart[], undone: boolean, webFollows: boolean): void => {
       last = { kind: 'done', atMs: Date.now(), restarted, stopped, failed, undone, webFollows };
-      tell(last);
+      notify(last);
     };
     const failed = await renew(
       names.filter((name) => name !== 'web'),
@@ -122,13 +122,16 @@ export async function serveRestarts(
     report([...failed, ...(await renew(outdated(former), former))], true, false);
   }
 
-  const inTurn = (chosen: (settings: Settings) => ProcessName[], wayBack?: WayBack): Promise<RestartAnswer> =>
-    new Promise((tell) => {
+  const inTurn = (
+    chosen: (settings: Settings) => ProcessName[],
+    wayBack?: Rollback,
+  ): Promise<RestartResponse> =>
+    new Promise((notify) => {
       turn = turn
-        .then(() => carryOut(chosen, tell, wayBack))
+        .then(() => carryOut(chosen, notify, wayBack))
         .catch((error: Error) => {
           log.error({ error: error.message }, 'restart not carried out');
-          tell({ kind: 'refused', problem: error.message });
+          notify({ kind: 'refused', problem: error.message });
         });
     });
 
@@ -139,7 +142,7 @@ export async function serveRestarts(
           if (PROCESS_NAMES.includes(name) && isWanted(name, settings, layout)) return [name];
           throw new Error(`This gateway has no process ${name}.`);
         }),
-      reload: ({ wayBack }: { wayBack?: WayBack }) => inTurn(outdated, wayBack ?? undefined),
+      reload: ({ wayBack }: { wayBack?: Rollback }) => inTurn(outdated, wayBack ?? undefined),
       last: () => last,
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),

@@ -13,14 +13,14 @@ import { forwardLog } from '#node/platform/syslog/forward-log.ts';
 import { type Launched, launchChild, launchUnit } from './launch.ts';
 import { environmentOf, heapOf } from './process-memory.ts';
 import { type ProcessName, permissionsOf } from './process-table.ts';
-import type { StartNews } from './supervisor-link.ts';
+import type { StartResult } from './supervisor-link.ts';
 
 const BACKOFF_MIN_MS = 100;
 const BACKOFF_MAX_MS = 30_000; // An operator who mends something sees it work within half a minute.
 const STEADY_MS = 60_000;
 const READY_WAIT_MS = 60_000; // Replay of a large log at first start; afterwards the next process is started anyway.
 
-export interface KeptProcess {
+export interface SupervisedProcess {
   /** It runs, or waits for its next start. */
   isKept(): boolean;
   /** Resolves when it serves for the first time, however long that takes. */
@@ -30,22 +30,22 @@ export interface KeptProcess {
    * `patient`: a wrong setting does not end the wait, for it may be mended meanwhile.
    * `justRead`: the first run takes these. Any later one reads the file, which may have changed by then, as may the program.
    */
-  start(patient: boolean, justRead?: Settings): Promise<string | null>;
+  start(keepRetrying: boolean, justRead?: Settings): Promise<string | null>;
   stop(): Promise<void>;
 }
 
 /** `words`: the program, and what follows the name of the process. `current`: with the settings that hold now. */
-export function keptProcess(
+export function supervisedProcess(
   name: ProcessName,
   { main, args }: { readonly main: string; readonly args: readonly string[] },
   current: () => ProcessContext,
-): KeptProcess {
+): SupervisedProcess {
   const { log } = current();
   let run: (Launched & { readonly gone: Promise<void> }) | null = null;
   let timer: NodeJS.Timeout | undefined;
   let kept = false;
   let backoffMs = BACKOFF_MIN_MS;
-  let tell: (news: StartNews) => void = () => {};
+  let notify: (notification: StartResult) => void = () => {};
   const served = Promise.withResolvers<void>();
 
   function launch(settings: Settings | null): void {
@@ -59,11 +59,11 @@ export function keptProcess(
       environment: environmentOf(name, context, options.length > 0),
       forwards: forwardLog(context),
       settings,
-      onNews(news) {
+      onNews(notification) {
         // `systemctl status sealgate` shows only the lines of the supervisor.
-        if (news === 'ready') served.resolve();
-        else if (isPackaged()) log.error({ process: name, problem: news.problem }, 'does not start');
-        tell(news);
+        if (notification === 'ready') served.resolve();
+        else if (isPackaged()) log.error({ process: name, problem: notification.problem }, 'does not start');
+        notify(notification);
       },
       onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
       onEnd: ended,
@@ -84,16 +84,16 @@ export function keptProcess(
   return {
     isKept: () => kept,
     served: served.promise,
-    start(patient, justRead) {
+    start(keepRetrying, justRead) {
       kept = true;
       backoffMs = BACKOFF_MIN_MS;
       const { promise, resolve } = Promise.withResolvers<string | null>();
       let problem = 'It is not ready after a minute. The log says why.';
       const given = setTimeout(() => resolve(problem), READY_WAIT_MS);
-      tell = (news) => {
-        if (news === 'ready') return resolve(null);
-        problem = String(news.problem);
-        if (!patient) resolve(problem);
+      notify = (notification) => {
+        if (notification === 'ready') return resolve(null);
+        problem = String(notification.problem);
+        if (!keepRetrying) resolve(problem);
       };
       launch(justRead ?? null);
       return promise.finally(() => clearTimeout(given));
@@ -101,7 +101,7 @@ export function keptProcess(
     async stop() {
       kept = false;
       clearTimeout(timer);
-      tell({ problem: 'It was stopped before it was ready.' });
+      notify({ problem: 'It was stopped before it was ready.' });
       const running = run;
       if (!running) return;
       running.stop();

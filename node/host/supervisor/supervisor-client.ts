@@ -31,7 +31,7 @@ export interface RestartReport {
   readonly webFollows: boolean;
 }
 
-export type RestartAnswer =
+export type RestartResponse =
   | RestartReport
   /** Nothing was touched: the file is wrong, the process is not wanted here, or the supervisor does not answer. */
   | { readonly kind: 'refused'; readonly problem: string }
@@ -39,7 +39,7 @@ export type RestartAnswer =
   | { readonly kind: 'units'; readonly problem: string };
 
 /** A file as it was before the change; `text` null: it was not there. */
-export interface WayBack {
+export interface Rollback {
   readonly path: string;
   readonly text: string | null;
 }
@@ -47,18 +47,18 @@ export interface WayBack {
 export interface SupervisorClient {
   /** False where each process is a unit of its own. */
   isThere(): boolean;
-  restart(name: ProcessName): Promise<RestartAnswer>;
+  restart(name: ProcessName): Promise<RestartResponse>;
   /**
    * Reads the settings again, and restarts, starts or stops the processes that the change concerns.
    * With `wayBack` that file is put back when any process does not start, also `web`, and the settings of before hold again.
    */
-  reload(wayBack?: WayBack): Promise<RestartAnswer>;
+  reload(wayBack?: Rollback): Promise<RestartResponse>;
   /** Null: none since the supervisor started. */
   lastRestart(): Promise<RestartReport | null>;
 }
 
 export function supervisorClient(layout: Layout): SupervisorClient {
-  const isThere = (): boolean => isLocked(layout.root, 'start');
+  const exists = (): boolean => isLocked(layout.root, 'start');
 
   async function call<T>(method: string, params: unknown): Promise<T> {
     const client = ipcClient(layout.supervisorSocket, tokenFileOf(layout.supervisorSocket));
@@ -69,17 +69,17 @@ export function supervisorClient(layout: Layout): SupervisorClient {
     }
   }
 
-  async function ask(method: string, params: unknown, instead: string): Promise<RestartAnswer> {
-    if (!isThere())
+  async function ask(method: string, params: unknown, instead: string): Promise<RestartResponse> {
+    if (!exists())
       return { kind: 'units', problem: `Each process of this gateway is a service of its own. ${instead}` };
-    return call<RestartAnswer>(method, params).catch((error: Error) => ({
+    return call<RestartResponse>(method, params).catch((error: Error) => ({
       kind: 'refused',
       problem: `The supervisor does not answer (${error.message}). Restart the gateway on its machine: systemctl restart sealgate`,
     }));
   }
 
   return {
-    isThere,
+    isThere: exists,
     restart: (name) =>
       ask('restart', { name }, `Restart the one that runs "sealgate run ${name}" with your service manager.`),
     reload: (wayBack) =>

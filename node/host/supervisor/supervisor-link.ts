@@ -12,19 +12,22 @@ const LINE_CHARS_MAX = 32_768;
 export const SETTINGS_FOLLOW_VARIABLE = 'SEALGATE_SETTINGS_FOLLOW';
 
 /** That it serves, or which setting keeps it from starting. */
-export type StartNews = 'ready' | { readonly problem: string };
+export type StartResult = 'ready' | { readonly problem: string };
 
-export interface UnitOrder {
+export interface UnitRequest {
   readonly forwards: boolean;
   readonly settings: Settings | null;
 }
 
-export type UnitNews = { readonly pid: number } | { readonly line: string } | { readonly news: StartNews };
+export type UnitMessage =
+  | { readonly pid: number }
+  | { readonly line: string }
+  | { readonly news: StartResult };
 
 export interface SupervisorLink {
   /** As the supervisor has read them a moment ago; null: the process reads the file itself. */
   readonly settings: Promise<Settings | null>;
-  tell(news: StartNews): Promise<unknown>;
+  tell(notification: StartResult): Promise<unknown>;
   /** The supervisor has died, or wants the end of a service. */
   readonly lost: Promise<unknown>;
 }
@@ -35,26 +38,31 @@ export async function supervisorLink(): Promise<SupervisorLink | null> {
   if (!process.channel) return null;
   return {
     settings: new Promise((given) => {
-      if (process.env[SETTINGS_FOLLOW_VARIABLE]) process.once('message', (told) => given(told as Settings));
+      if (process.env[SETTINGS_FOLLOW_VARIABLE])
+        process.once('message', (message) => given(message as Settings));
       else given(null);
     }),
-    tell: (news) => new Promise((sent) => process.send?.(news, sent)),
+    tell: (notification) => new Promise((sent) => process.send?.(notification, sent)),
     lost: new Promise((lost) => process.once('disconnect', lost)),
   };
 }
 
 async function unitLink(): Promise<SupervisorLink> {
   const socket = (await unitCallers(1))[0]!;
-  const send = (news: UnitNews): Promise<unknown> =>
-    new Promise((sent) => socket.write(encodeFrame(news), sent));
+  const send = (notification: UnitMessage): Promise<unknown> =>
+    new Promise((sent) => socket.write(encodeFrame(notification), sent));
   const lost = new Promise((resolve) => socket.once('end', resolve).once('close', resolve));
   void send({ pid: process.pid });
   const ordered = new Promise<unknown>((resolve) => socket.on('data', frameReader(resolve)));
-  const order = (await Promise.race([ordered, lost])) as UnitOrder | undefined;
+  const order = (await Promise.race([ordered, lost])) as UnitRequest | undefined;
   if (order?.forwards) {
     copyLogLines((line) => {
       if (socket.writableLength < UNREAD_BYTES_MAX) void send({ line: line.slice(0, LINE_CHARS_MAX) });
     });
   }
-  return { settings: Promise.resolve(order?.settings ?? null), tell: (news) => send({ news }), lost };
+  return {
+    settings: Promise.resolve(order?.settings ?? null),
+    tell: (notification) => send({ news: notification }),
+    lost,
+  };
 }

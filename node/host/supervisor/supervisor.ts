@@ -14,10 +14,10 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { isPackaged, PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import { endForwarding } from '#node/platform/syslog/forward-log.ts';
-import { ownFolder } from './claim-data-folder.ts';
+import { claimDataFolder } from './claim-data-folder.ts';
 import { isWanted, PROCESS_NAMES } from './process-table.ts';
 import { serveRestarts } from './serve-restarts.ts';
-import { keptProcess } from './supervised-process.ts';
+import { supervisedProcess } from './supervised-process.ts';
 
 const MEMBER_POLL_MS = 500; // After `sealgate cluster init`.
 
@@ -34,13 +34,13 @@ export async function superviseGateway(
   if (isPackaged()) refuseOtherPlaces(context);
   mkdirSync(layout.root, { recursive: true, mode: FOLDER_MODE });
   // A webmail server of its own shares nothing with the gateway of a try-out but the folder.
-  await ownFolder(
+  await claimDataFolder(
     context,
     PROCESS_NAMES.filter((name) => name !== 'webmail' || isWanted(name, settings, layout)),
   );
   const current = (): ProcessContext => ({ ...context, settings });
   const processes = new Map(
-    PROCESS_NAMES.map((name) => [name, keptProcess(name, { main: MAIN, args }, current)]),
+    PROCESS_NAMES.map((name) => [name, supervisedProcess(name, { main: MAIN, args }, current)]),
   );
   const wanted = [...processes].filter(([name]) => isWanted(name, settings, layout));
 

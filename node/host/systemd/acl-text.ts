@@ -39,7 +39,7 @@ function inherited(row: FolderRights, users: Users): string[] {
 
 function blockOf(path: string, { uid, gid }: Ids, lines: readonly string[]): string {
   const name = path.replace(/[\\\s]/g, (sign) =>
-    [...Buffer.from(sign)].map((octet) => `\\${octet.toString(8).padStart(3, '0')}`).join(''),
+    [...Buffer.from(sign)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(''),
   );
   return [`# file: ${name}`, `# owner: ${uid}`, `# group: ${gid}`, ...lines, '\n'].join('\n');
 }

@@ -7,7 +7,7 @@ import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import type { Users } from './acl-text.ts';
-import { EVERYBODY, userOf } from './rights-table.ts';
+import { ALL_PROCESSES, userOf } from './rights-table.ts';
 import { setRights } from './set-rights.ts';
 import { RightsError } from './setfacl.ts';
 import { setSettingsRights } from './settings-rights.ts';
@@ -34,9 +34,9 @@ export async function prepareUnits(): Promise<number> {
 }
 
 function machineUsers(): Users {
-  const { stdout } = spawnSync('getent', ['passwd', ...EVERYBODY.map(userOf)], { encoding: 'utf8' });
+  const { stdout } = spawnSync('getent', ['passwd', ...ALL_PROCESSES.map(userOf)], { encoding: 'utf8' });
   const lines = (stdout ?? '').split('\n').map((line) => line.split(':'));
-  const entries = EVERYBODY.map((who) => {
+  const entries = ALL_PROCESSES.map((who) => {
     const [, , uid, gid] = lines.find(([name]) => name === userOf(who)) ?? [];
     if (uid === undefined)
       throw new RightsError(`There is no user ${userOf(who)}. The Debian package makes it.`);

@@ -11,7 +11,7 @@ import { unitNameOf } from '#node/platform/runtime/unit.ts';
 /** `start` is the supervisor. etcd runs as the user of `ledger`, which is its administrator. */
 export type Who = ProcessName | 'start' | 'backup';
 
-export const EVERYBODY: readonly Who[] = ['start', ...PROCESS_NAMES, 'backup'];
+export const ALL_PROCESSES: readonly Who[] = ['start', ...PROCESS_NAMES, 'backup'];
 
 export const userOf = (who: Who): string => (who === 'start' ? 'sealgate' : unitNameOf(who));
 
@@ -87,16 +87,16 @@ export function folderRights(layout: Layout): FolderRights[] {
 function commonRights(layout: Layout): FolderRights[] {
   const { root } = layout;
   return [
-    { path: root, write: [], guests: ['start'], pass: EVERYBODY, shown: /^syslog-problem$/ },
-    { path: layout.owners, write: [], guests: EVERYBODY, read: EVERYBODY },
-    { path: layout.levels, write: ['web'], read: EVERYBODY },
+    { path: root, write: [], guests: ['start'], pass: ALL_PROCESSES, shown: /^syslog-problem$/ },
+    { path: layout.owners, write: [], guests: ALL_PROCESSES, read: ALL_PROCESSES },
+    { path: layout.levels, write: ['web'], read: ALL_PROCESSES },
     { path: layout.trace, write: [], guests: ['receive', 'protect', 'send', 'web'], read: ['web', 'peer'] },
-    { path: runFolderOf(layout), write: [], pass: EVERYBODY, isLeftOut: true },
+    { path: runFolderOf(layout), write: [], pass: ALL_PROCESSES, isLeftOut: true },
     // `web` looks whether each is served; without the token that is all that it can do.
     ...socketPlaces(layout).map(({ folder, users: [server, ...callers] }): FolderRights => {
       return { path: folder, write: [server], use: callers, pass: [...callers, 'web'], isLeftOut: true };
     }),
-    { path: join(root, 'cache'), write: [], pass: EVERYBODY, isLeftOut: true },
+    { path: join(root, 'cache'), write: [], pass: ALL_PROCESSES, isLeftOut: true },
     ...PROCESS_NAMES.map(
       (name): FolderRights => ({ path: join(root, 'cache', name), write: [name], isLeftOut: true }),
     ),
@@ -154,7 +154,7 @@ function spoolRights(layout: Layout): FolderRights[] {
     layout.spoolHold,
     layout.spoolKept,
     layout.spoolDone,
-    layout.deskIncoming,
+    layout.portalBackendIncoming,
     layout.webmailIncoming,
     layout.webmailSpare,
   ];

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { contentAcl, folderAcl, type Ids, ROOT_IDS, type Users } from './acl-text.ts';
 import {
@@ -42,7 +42,7 @@ export function setRights(layout: Layout, users: Users): void {
   const now = createHash('sha256')
     .update(`${statSync(layout.keys).ino} ${folders}`)
     .digest('hex');
-  const isKnown = readTextIfThere(stamp) === now;
+  const isKnown = readTextIfExists(stamp) === now;
   const named = new Set([stamp, join(layout.root, 'lost+found'), ...rows.map(({ path }) => path)]);
   const blocks: string[] = [];
   for (const row of rows) {

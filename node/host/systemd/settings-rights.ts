@@ -11,7 +11,7 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { type NamedPath, pathsIn } from '#node/platform/config/settings-files.ts';
 import type { Users } from './acl-text.ts';
-import { EVERYBODY, TLS_SERVERS, type Who } from './rights-table.ts';
+import { ALL_PROCESSES, TLS_SERVERS, type Who } from './rights-table.ts';
 import { setfacl } from './setfacl.ts';
 
 /**
@@ -51,7 +51,7 @@ export function setSettingsRights(file: string, users: Users): void {
   chmodSync(folder, FOLDER_MODE);
   setfacl(['-m', `group::${isKept ? 'r-x' : 'rwx'},group:${users.start.gid}:r-x`, folder]);
   // What is no longer named is no longer given.
-  setfacl(['-R', '-P', '-x', EVERYBODY.map((who) => `user:${users[who].uid}`).join(','), folder]);
+  setfacl(['-R', '-P', '-x', ALL_PROCESSES.map((who) => `user:${users[who].uid}`).join(','), folder]);
   if (found?.isFile()) {
     chownSync(file, isKept ? 0 : users.web.uid, users.web.gid);
     chmodSync(file, isKept ? 0o444 : SETTINGS_MODE);

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { type GatewayRole, votes } from '#domain/cluster/gateway-role.ts';
-import type { DrainWay } from '#domain/cluster/upgrade.ts';
+import type { DrainMode } from '#domain/cluster/upgrade.ts';
 
 /** Gateways of two versions tell it to each other: fields are only ever added. */
 export const gatewayFacts = z.object({
@@ -41,7 +41,7 @@ export interface Survey {
 }
 
 /** Those that do not vote first: a version that does not work shows there, and costs no vote. */
-export function inTurns({ members }: Survey, version: string): SurveyedMember[] {
+export function upgradeOrder({ members }: Survey, version: string): SurveyedMember[] {
   const rank = (member: SurveyedMember): number => (votes(member) ? 2 : Number(member.role === 'standby'));
   return members
     .filter(({ role, facts }) => role !== 'witness' && facts?.version !== version)
@@ -81,7 +81,7 @@ function isOlder(version: string, than: string): boolean {
 export const leftOut = (gateways: readonly { name: string; version: string }[], wanted: string): string[] =>
   gateways.filter(({ version }) => version !== '' && isOlder(version, wanted)).map(({ name }) => name);
 
-export function drainWayOf(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainWay {
+export function drainModeOf(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainMode {
   const othersAccept = survey.members.some(({ node, facts }) => node !== gateway.node && facts?.acceptsMail);
   if (gateway.facts?.isDrained || !othersAccept) return 'none';
   return withoutDrain || survey.hasDeparture || gateway.facts?.makesCopies === false ? 'pause' : 'hand-over';

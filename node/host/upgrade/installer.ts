@@ -36,12 +36,12 @@ export function installerAt(socket: string | undefined): Installer {
     offers: async () => behind('offer', await ask(socket, 'offers')),
     async last() {
       const lines = await ask(socket, 'last');
-      const [version, begun, end] = behind('last', lines)[0]?.split(' ') ?? [];
+      const [version, started, end] = behind('last', lines)[0]?.split(' ') ?? [];
       if (version === undefined) return null;
       const problem = behind('said', lines).join(' / ');
       return {
         version,
-        begunAtMs: Number(begun),
+        begunAtMs: Number(started),
         end: end === 'running' || end === 'done' ? end : 'failed',
         problem,
       };
@@ -55,15 +55,15 @@ const behind = (word: string, lines: readonly string[]): string[] =>
 
 function ask(path: string | undefined, request: string): Promise<string[]> {
   return new Promise((resolve, reject) => {
-    const fail = (why: string): void => reject(new Error(`the service sealgate-upgrade ${why}`));
+    const fail = (reason: string): void => reject(new Error(`the service sealgate-upgrade ${reason}`));
     if (path === undefined) return fail('is not on this machine');
     const socket = connect({ path, timeout: ANSWER_MS });
     const lines: string[] = [];
     socket.on('timeout', () => socket.destroy());
     socket.on('close', () => fail('has not answered: journalctl -t sealgate-upgrade'));
-    const answer = createInterface({ input: socket });
-    answer.on('error', (error: Error) => fail(`cannot be reached (${error.message})`));
-    answer.on('line', (line) => {
+    const response = createInterface({ input: socket });
+    response.on('error', (error: Error) => fail(`cannot be reached (${error.message})`));
+    response.on('line', (line) => {
       if (line !== 'end') return void lines.push(line);
       const [refusal] = behind('refused', lines);
       if (refusal === undefined) resolve(lines);

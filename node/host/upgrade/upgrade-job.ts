@@ -3,13 +3,13 @@
  * the others watch that it answers. The first fault that anybody sees stops the upgrade.
  */
 import { turnOf, type Upgrade, type UpgradeCommand, type UpgradeStep } from '#domain/cluster/upgrade.ts';
-import { ownTurn, type StepOutcome, type TurnPorts } from './upgrade-steps.ts';
+import { type StepOutcome, type StepPorts, upgradeSteps } from './upgrade-steps.ts';
 
 /** A process that ends soon after each start is up at some looks. */
 const STEADY_MS: Partial<Record<UpgradeStep, number>> = { check: 5000 };
 const CAUSE_CHARS_MAX = 2000;
 
-export interface ChorePorts extends TurnPorts {
+export interface JobPorts extends StepPorts {
   /** Of this gateway. */
   readonly name: string;
   /** Whether another gateway answers; null: nobody can say, because there is no majority here. */
@@ -19,18 +19,18 @@ export interface ChorePorts extends TurnPorts {
   nowMs(): number;
 }
 
-export class UpgradeChore {
+export class UpgradeJob {
   /** What the step of this gateway waits for, a sentence; else empty. */
   waitsFor = '';
   /** What the looks have found without a break, and since when. */
   #found = { revision: 0, kind: '', sinceMs: 0 };
 
   /** Rejects with the errors of the log; what could not be recorded is found again at a later look. */
-  async look(upgrade: Upgrade | null, ports: ChorePorts): Promise<void> {
+  async look(upgrade: Upgrade | null, ports: JobPorts): Promise<void> {
     const turn = turnOf(upgrade);
     if (upgrade?.state !== 'running' || turn === null) return;
     const isOwn = turn.node === ports.node;
-    const outcome = await (isOwn ? ownTurn(upgrade, ports) : watched(turn.node, ports)).catch(
+    const outcome = await (isOwn ? upgradeSteps(upgrade, ports) : watched(turn.node, ports)).catch(
       ({ message }: Error): StepOutcome => ({ kind: 'waits', why: message }),
     );
     this.waitsFor = isOwn && outcome.kind !== 'done' ? outcome.why : '';
@@ -54,13 +54,13 @@ export class UpgradeChore {
   }
 
   /** A new version that is well and unwell in turns, or starts this process again and again, must not begin the count anew. */
-  #isOverdue(upgrade: Upgrade, { node }: ChorePorts, lastsMs: number): boolean {
+  #isOverdue(upgrade: Upgrade, { node }: JobPorts, lastsMs: number): boolean {
     const isTried = turnOf(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
     return (isTried ? Date.now() - upgrade.at : lastsMs) > upgrade.patienceMs;
   }
 }
 
-async function watched(node: string, { answers, name }: ChorePorts): Promise<StepOutcome> {
+async function watched(node: string, { answers, name }: JobPorts): Promise<StepOutcome> {
   if ((await answers(node)) !== false) return { kind: 'goes-on', why: '' };
   return { kind: 'waits', why: `it does not answer ${name}` };
 }

@@ -2,26 +2,26 @@
  * The steps of this gateway in an upgrade (domain/cluster/upgrade.ts). Each look does what is due and says how the step stands. All that
  * counts is in the log or with the installer, so the new version goes on where the old one was stopped.
  */
-import type { DrainWay, TurnWay, Upgrade } from '#domain/cluster/upgrade.ts';
-import { drainWayOf, lacksVersion, obstaclesIn, type Survey } from './gateway-facts.ts';
+import type { DrainMode, Upgrade, UpgradeMode } from '#domain/cluster/upgrade.ts';
+import { drainModeOf, lacksVersion, obstaclesIn, type Survey } from './gateway-facts.ts';
 import type { Installer } from './installer.ts';
 
 export type StepOutcome =
-  | { readonly kind: 'done'; readonly way?: TurnWay }
+  | { readonly kind: 'done'; readonly way?: UpgradeMode }
   /** It becomes a fault when it lasts. */
   | { readonly kind: 'waits'; readonly why: string }
   /** Somebody else is at work, and ends it or has a limit. */
   | { readonly kind: 'goes-on'; readonly why: string }
   | { readonly kind: 'fault'; readonly why: string };
 
-export interface TurnPorts {
+export interface StepPorts {
   /** Of this gateway. */
   readonly node: string;
   readonly version: string;
   readonly installer: Installer;
   survey(): Promise<Survey>;
   /** Begins the drain unless it has begun; `done` when no mail is being worked on here. */
-  drain(way: DrainWay, upgrade: Upgrade): Promise<StepOutcome>;
+  drain(way: DrainMode, upgrade: Upgrade): Promise<StepOutcome>;
   /** What is wrong with this gateway; empty: nothing. */
   unwell(): Promise<string>;
   /** Why it accepts no mail although no operator has said so; empty: it does, or one has. */
@@ -29,10 +29,10 @@ export interface TurnPorts {
 }
 
 export const DONE: StepOutcome = { kind: 'done' };
-const waitsFor = (why: string): StepOutcome => (why === '' ? DONE : { kind: 'waits', why });
+const waitsFor = (reason: string): StepOutcome => (reason === '' ? DONE : { kind: 'waits', why: reason });
 
 /** Rejects as its ports do. */
-export async function ownTurn(upgrade: Upgrade, ports: TurnPorts): Promise<StepOutcome> {
+export async function upgradeSteps(upgrade: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const { step, way, version } = upgrade;
   if (step === 'wait' || way === null) return chooseWay(upgrade, ports);
   switch (step) {
@@ -54,7 +54,7 @@ export async function ownTurn(upgrade: Upgrade, ports: TurnPorts): Promise<StepO
   }
 }
 
-async function chooseWay({ version, withoutDrain }: Upgrade, ports: TurnPorts): Promise<StepOutcome> {
+async function chooseWay({ version, withoutDrain }: Upgrade, ports: StepPorts): Promise<StepOutcome> {
   const survey = await ports.survey();
   const own = survey.members.find(({ node }) => node === ports.node);
   if (!own?.facts) return { kind: 'fault', why: 'it is no member of the cluster any more' };
@@ -62,7 +62,7 @@ async function chooseWay({ version, withoutDrain }: Upgrade, ports: TurnPorts): 
   if (obstacles.length > 0) return waitsFor(obstacles.join('; '));
   const lack = lacksVersion(own, version);
   if (lack !== '') return { kind: 'fault', why: lack };
-  const drain = ports.version === version ? 'none' : drainWayOf(own, survey, withoutDrain);
+  const drain = ports.version === version ? 'none' : drainModeOf(own, survey, withoutDrain);
   return { kind: 'done', way: { drain, byHand: own.facts.offers === null, from: ports.version } };
 }
 
@@ -72,7 +72,11 @@ const otherVersion = (runs: string, wanted: string): StepOutcome => ({
 });
 
 /** The operator may come hours later, and is told to install only while no other member is away. */
-async function installedByHand(wanted: string, { from }: TurnWay, ports: TurnPorts): Promise<StepOutcome> {
+async function installedByHand(
+  wanted: string,
+  { from }: UpgradeMode,
+  ports: StepPorts,
+): Promise<StepOutcome> {
   if (ports.version === wanted) return DONE;
   if (ports.version !== from) return otherVersion(ports.version, wanted);
   const survey = await ports.survey();
@@ -82,7 +86,11 @@ async function installedByHand(wanted: string, { from }: TurnWay, ports: TurnPor
   return { kind: 'goes-on', why: '' };
 }
 
-async function install({ version, at }: Upgrade, { from }: TurnWay, ports: TurnPorts): Promise<StepOutcome> {
+async function install(
+  { version, at }: Upgrade,
+  { from }: UpgradeMode,
+  ports: StepPorts,
+): Promise<StepOutcome> {
   if (from === version) return DONE;
   const last = await ports.installer.last();
   // Both times are of this machine's clock.

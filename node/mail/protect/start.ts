@@ -49,7 +49,7 @@ import { certificateJudge } from '#node/pki/validation/certificate-validator.ts'
 import { watchAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { servePulse } from '#node/platform/ipc/heartbeat.ts';
+import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { keepRecords } from '#node/storage/decisions/keep-records.ts';
@@ -249,7 +249,7 @@ export const start: StartProcess = async (context) => {
     ? await startDesk(context, { models, ledger, keys, outbox, nowMs, finish })
     : null;
   const webmail = await startWebmail(context, { models, ledger, keys, pdfKeys, journal, finish, nowMs });
-  const pulse = await servePulse(layout.protectPulseSocket, (error) =>
+  const pulse = await serveHeartbeat(layout.protectPulseSocket, (error) =>
     log.error({ error: error.message }, 'fault'),
   );
   const stopPdfWaits = watchPdfWaits({

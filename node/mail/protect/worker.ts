@@ -13,7 +13,7 @@ import { readNews } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { openLine } from '#node/mail/protect/pipeline/pipeline.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
-import { giveBackAtRest } from '#node/platform/runtime/idle-memory.ts';
+import { releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
 import type { LineSettings, MakePdf, SpooledJob } from './pipeline/contracts/ports.ts';
 import { lookAt } from './pipeline/parse/parse.ts';
 import type { LookJob } from './quarantine/quarantine-server.ts';
@@ -26,7 +26,7 @@ await loadExtensions(settings.extensions ?? []);
 const pdf: MakePdf = settings.render
   ? mailPrinter(renderClient(settings.layout))
   : async (request) => makePdf(request);
-giveBackAtRest([]);
+releaseMemoryWhenIdle([]);
 
 serveJobs<SpooledJob | NewsJob | LookJob>((ask) => {
   const line = openLine(settings, ask, pdf);

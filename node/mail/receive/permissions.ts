@@ -17,7 +17,7 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       layout.receivePolicy,
       layout.receivePolicyUntil,
       layout.receiveDevices,
-      layout.receiveDoor,
+      layout.receiveConnectionRules,
       layout.receiveCloud,
       layout.spoolPolicy,
       settings.send.tlsCaFile, // For the mail server that is asked for recipients.

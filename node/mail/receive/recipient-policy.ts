@@ -7,9 +7,9 @@ import { isRewrittenSender } from '#domain/mail/author.ts';
 import { ruledRecipientMatcher } from '#domain/policy/ruled-recipients.ts';
 import { DEFAULT_RECIPIENT_CHECK, RECIPIENT_CHECKS, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { toldFile } from '#node/platform/files/published-file.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
-import { askWord } from '#node/platform/ipc/value-socket.ts';
+import { publishedFile } from '#node/platform/files/published-file.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { readValue } from '#node/platform/ipc/value-socket.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const policyFile = z.object({
@@ -46,16 +46,16 @@ export function recipientPolicyFrom(
   layout: Pick<Layout, 'receivePolicy' | 'receivePolicyUntil' | 'policyUntilSocket'>,
   log: Log,
 ): RecipientPolicy {
-  const current = toldFile(layout.receivePolicy, toldBy, log);
+  const current = publishedFile(layout.receivePolicy, toldBy, log);
   let asking: Promise<string | null> | null = null; // One question for all who wait.
   return {
     async isAllKnown() {
-      asking ??= askWord(layout.policyUntilSocket).finally(() => {
+      asking ??= readValue(layout.policyUntilSocket).finally(() => {
         asking = null;
       });
       const untilMs = Number(await asking);
       current(0);
-      return Date.now() < untilMs || readTextIfThere(layout.receivePolicyUntil) === null;
+      return Date.now() < untilMs || readTextIfExists(layout.receivePolicyUntil) === null;
     },
     isOurs: (domain) => current()?.checks.has(domain) ?? null,
     homeDomain(hostname) {

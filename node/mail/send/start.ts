@@ -9,13 +9,13 @@
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
-import { type NewsClient, newsClient } from '#node/cluster/shadow/progress-client.ts';
+import { type ProgressClient, progressClient } from '#node/cluster/shadow/progress-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
 import { ownDoor, patienceBy, routesBy } from '#node/mail/routing/mailer-table.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { tlsLevels } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { servePulse } from '#node/platform/ipc/heartbeat.ts';
+import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import type { OwnSocket } from '#node/platform/ipc/own-socket.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
@@ -88,7 +88,7 @@ export async function startSending(
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
-  const news = newsClient(layout, () => policy.current() !== null);
+  const news = progressClient(layout, () => policy.current() !== null);
   const clouds = await openCloudRoutes({
     path: layout.queueCloud,
     openBox,
@@ -154,7 +154,7 @@ async function pulseOf({ layout, log }: ProcessContext): Promise<OwnSocket | nul
     log.error({ folder }, 'the status shows send as down until it may read and write this folder');
     return null;
   }
-  return servePulse(layout.sendPulseSocket, (error) => log.error({ error: error.message }, 'fault'));
+  return serveHeartbeat(layout.sendPulseSocket, (error) => log.error({ error: error.message }, 'fault'));
 }
 
 interface Parts {
@@ -162,7 +162,7 @@ interface Parts {
   readonly journal: StateJournal;
   readonly writer: QueueWriter;
   readonly spares: SpareKeeper;
-  readonly news: NewsClient;
+  readonly news: ProgressClient;
   readonly trace: SendTrace;
   readonly dial: Dial;
   readonly noteSession: NoteSession;

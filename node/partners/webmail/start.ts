@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { besideTryOut } from './beside-try-out.ts';
@@ -47,7 +47,7 @@ export const start: StartProcess = async (given) => {
   const pairing = openPairing(folder, Date.now);
   const identity = await ownIdentity(folder, settings.hostname, Date.now());
   const sharedPath = join(folder, 'settings.json');
-  const known = readTextIfThere(sharedPath);
+  const known = readTextIfExists(sharedPath);
   let shared: SharedSettings | null = known ? sharedSettingsSchema.parse(JSON.parse(known)) : null;
   const writeNote = noteWriter(join(folder, 'incoming'), posts, () => shared);
   store.onUnreadable = (mailbox, letter) => writeNote(neverRead(mailbox, letter, Date.now()));

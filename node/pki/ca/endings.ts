@@ -6,7 +6,7 @@
  */
 import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
-import { readIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { perAddress } from '#projections/per-address.ts';
@@ -141,7 +141,7 @@ function* ofClouds({ cloudServers }: ReadModels): Iterable<EndingRow> {
 
 function* serverRow(what: EndingRow['what'], name: string, path: string): Iterable<EndingRow> {
   try {
-    const pem = readIfThere(path);
+    const pem = readIfExists(path);
     if (pem) yield { what, id: null, name, endsAtMs: new NodeCertificate(pem).validToDate.getTime() };
   } catch {
     // What cannot be read here, its server has told already.

@@ -19,7 +19,7 @@ import {
   writeWhole,
 } from '#node/pki/tls/certificate-folder.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -62,7 +62,7 @@ export function answerRequests(ports: RequestPorts, requested: readonly Requeste
   async function look(): Promise<void> {
     for (const wanted of requested) {
       const { folder } = wanted;
-      const request = readIfThere(publicKeyPath(folder));
+      const request = readIfExists(publicKeyPath(folder));
       if (!request) continue;
       const state = stateOf(ports, wanted, request);
       if (state === 'good') continue;
@@ -99,7 +99,7 @@ function stateOf(
   { folder, fits, renewBeforeMs }: RequestedCertificate,
   request: Buffer,
 ): 'good' | 'ending' | 'none' {
-  const pem = readIfThere(certificatePath(folder));
+  const pem = readIfExists(certificatePath(folder));
   const spki = spkiOf(request);
   const own = (pem ? certificatesIn(pem) : [])
     .map((der) => readCertificate(der))

@@ -5,7 +5,7 @@
  * twice: a key that is there already is not made again.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { lastingCaller } from '#node/platform/ipc/retrying-client.ts';
+import { retryingClient } from '#node/platform/ipc/retrying-client.ts';
 import { HsmError } from './hsm-error.ts';
 import type { HsmConsolePort, HsmPort } from './port.ts';
 
@@ -23,7 +23,7 @@ export function hsmClient(
   layout: Layout,
   restartWaitMs: number = RESTART_WAIT_MS,
 ): HsmPort & { close(): void } {
-  const { call, close } = lastingCaller<keyof HsmPort>(layout.hsmSocket, restartWaitMs, unavailable);
+  const { call, close } = retryingClient<keyof HsmPort>(layout.hsmSocket, restartWaitMs, unavailable);
   return {
     status: (request) => call('status', request),
     wrappingKey: (request) => call('wrappingKey', request),
@@ -47,7 +47,7 @@ export function hsmClient(
 }
 
 export function hsmConsole(layout: Layout): HsmConsolePort & { close(): void } {
-  const { call, close } = lastingCaller<keyof HsmConsolePort>(layout.hsmConsoleSocket, 0, noGateway);
+  const { call, close } = retryingClient<keyof HsmConsolePort>(layout.hsmConsoleSocket, 0, noGateway);
   return {
     status: (request) => call('status', request),
     state: (request) => call('state', request),

@@ -5,7 +5,7 @@
  * help to encrypt (usages 1 and 3, selector 0, matching type 0).
  */
 import { createHash } from 'node:crypto';
-import type { DnsEnd } from '#node/platform/fetch/port.ts';
+import type { DnsResult } from '#node/platform/fetch/port.ts';
 import { type Asking, failed, partsOf, type SourceAnswer } from './answer.ts';
 
 const OPENPGPKEY = 61;
@@ -20,7 +20,7 @@ export async function askDnsKeys({ fetch, address, timeoutMs }: Asking): Promise
     .digest()
     .subarray(0, NAME_OCTETS)
     .toString('hex');
-  const ask = (type: number, label: string): Promise<DnsEnd> =>
+  const ask = (type: number, label: string): Promise<DnsResult> =>
     fetch.askDns({ type, name: `${name}.${label}.${domain}`, timeoutMs });
   const [openPgp, smime] = await Promise.all([ask(OPENPGPKEY, '_openpgpkey'), ask(SMIMEA, '_smimecert')]);
   const records = [openPgp, smime].map(validated);
@@ -34,7 +34,7 @@ export async function askDnsKeys({ fetch, address, timeoutMs }: Asking): Promise
   };
 }
 
-const validated = (end: DnsEnd): readonly Uint8Array[] =>
+const validated = (end: DnsResult): readonly Uint8Array[] =>
   end.kind === 'ok' && end.validated ? end.records : [];
 
 function certificateOf(record: Uint8Array): Uint8Array | null {

@@ -5,7 +5,7 @@
  * their web servers show it in many ways: those count as "no key". A server that is busy, silent or behind a firewall may have one.
  */
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
-import type { ExchangeEnd, ExchangeRequest, FetchFailure } from '#node/platform/fetch/port.ts';
+import type { ExchangeRequest, ExchangeResult, FetchFailure } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import {
   ANSWER_BYTES_MAX,
@@ -27,7 +27,7 @@ const NAME_THE_CA = 'if a proxy or firewall inspects TLS, put its CA in fetch.tl
 /** How web firewalls block a client: AWS WAF also with 202 (challenge) and 405 (CAPTCHA), ModSecurity often with 406. */
 const BLOCKED = [202, 403, 405, 406, 418, 451];
 
-type Request = (url: string, options?: Partial<ExchangeRequest>) => Promise<ExchangeEnd>;
+type Request = (url: string, options?: Partial<ExchangeRequest>) => Promise<ExchangeResult>;
 
 export async function askWebDirectory({ fetch, address, timeoutMs }: Asking): Promise<SourceAnswer> {
   const { local, domain } = partsOf(address);
@@ -53,7 +53,7 @@ const noDirectory = (why: string): SourceAnswer & { kind: 'answered' } => ({
   note: `no Web Key Directory: ${why}`,
 });
 
-async function answerOf(end: ExchangeEnd, url: string, request: Request): Promise<SourceAnswer> {
+async function answerOf(end: ExchangeResult, url: string, request: Request): Promise<SourceAnswer> {
   if (end.kind !== 'ok') return answerToFailure(end, url, request);
   const { status, bytes } = end;
   if (status === 200) return isWebPage(bytes) ? noDirectory('a web page') : openPgpFile(bytes);

@@ -5,7 +5,7 @@
  * `unavailable`. Making a call twice is harmless: a key that was made and never recorded is forgotten.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type LastingCaller, lastingCaller } from '#node/platform/ipc/retrying-client.ts';
+import { type RetryingClient, retryingClient } from '#node/platform/ipc/retrying-client.ts';
 import { KeysError } from './keys-error.ts';
 import type { KeysPort } from './port.ts';
 
@@ -19,8 +19,8 @@ export interface KeysClient extends KeysPort {
 export const keysCaller = <Method extends string>(
   socketPath: string,
   restartWaitMs: number = RESTART_WAIT_MS,
-): LastingCaller<Method> =>
-  lastingCaller(
+): RetryingClient<Method> =>
+  retryingClient(
     socketPath,
     restartWaitMs,
     (problem) => new KeysError('unavailable', `the keys process does not answer: ${problem}`),

@@ -11,7 +11,7 @@ import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:cryp
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FILE_MODE, FOLDER_MODE, SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const POLL_MS = 500; // At the first start the certificate is there a moment after the authority; later it never hurries.
@@ -49,9 +49,9 @@ function makeKey(folder: string): void {
 
 /** Null also for the one that was `told`: parsing it twice a second would be most of what an idle process does. */
 function certificateOf(folder: string, told: Buffer | null): ServerCertificate | null {
-  const cert = readIfThere(certificatePath(folder));
+  const cert = readIfExists(certificatePath(folder));
   if (!cert || told?.equals(cert)) return null;
-  const key = readIfThere(keyPath(folder));
+  const key = readIfExists(keyPath(folder));
   if (!key) return null;
   return new X509Certificate(cert).publicKey.equals(createPublicKey(key)) ? { cert, key } : null;
 }
@@ -69,7 +69,7 @@ export function followCertificate(
   let told: Buffer | null = null;
   const look = (): void => {
     try {
-      if (readIfThere(publicKeyPath(folder)) === null) makeKey(folder);
+      if (readIfExists(publicKeyPath(folder)) === null) makeKey(folder);
       const found = certificateOf(folder, told);
       if (!found) return;
       told = found.cert;

@@ -20,7 +20,7 @@ interface Entry {
   lastMs: number;
 }
 
-export interface LockOut {
+export interface Lockout {
   /** Milliseconds to wait before an attempt is looked at, 0 = now; counts the attempt as failed when it is 0. */
   attempt(account: string, address: string, nowMs: number): number;
   /** The attempt was right: the account's and the address's failures are forgotten. */
@@ -39,7 +39,7 @@ export function networkOf(address: string): string {
   return `${[...left, ...zeros, ...right].slice(0, 4).join(':')}::/64`;
 }
 
-export function lockOut(): LockOut {
+export function createLockout(): Lockout {
   const entries = new Map<string, Entry>();
   const keysOf = (account: string, address: string): [string, number][] => [
     [`account ${account.toLowerCase()}`, DELAY_ACCOUNT_MS_MAX],

@@ -49,9 +49,9 @@ export function newPasskey(
   place: PasskeyPlace,
   atMs: number,
 ): Passkey | null {
-  const made = madeSchema.safeParse(jsonOf(told));
-  if (!made.success) return null;
-  const { id, client, publicKey, data } = made.data;
+  const created = madeSchema.safeParse(jsonOf(told));
+  if (!created.success) return null;
+  const { id, client, publicKey, data } = created.data;
   if (!isOfNow(client, 'webauthn.create', challenge, place)) return null;
   if (!isOfPlace(Buffer.from(data, 'base64url'), place) || keyOf(publicKey) === null) return null;
   return { id, publicKey, atMs };
@@ -86,15 +86,15 @@ export function claimOfPasskey(told: string): { readonly id: string; readonly is
   return { id: used.data.id, isVerified: (flags & USER_VERIFIED) !== 0 };
 }
 
-const digestOf = (octets: Uint8Array | string): Buffer => createHash('sha256').update(octets).digest();
+const digestOf = (bytes: Uint8Array | string): Buffer => createHash('sha256').update(bytes).digest();
 
 function isOfNow(client: string, type: string, challenge: string, { origin }: PasskeyPlace): boolean {
-  const said = clientSchema.safeParse(jsonOf(Buffer.from(client, 'base64url').toString('utf8')));
+  const output = clientSchema.safeParse(jsonOf(Buffer.from(client, 'base64url').toString('utf8')));
   return (
-    said.success &&
-    said.data.type === type &&
-    said.data.challenge === challenge &&
-    said.data.origin === origin
+    output.success &&
+    output.data.type === type &&
+    output.data.challenge === challenge &&
+    output.data.origin === origin
   );
 }
 

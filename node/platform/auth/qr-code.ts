@@ -1,7 +1,7 @@
 /** A QR code as a picture for a page, drawn here: no service sees what is in it. */
 
 /** An address of `data:`. The package is loaded when somebody needs it. */
-export async function pictureOf(text: string): Promise<string> {
+export async function qrCodeImage(text: string): Promise<string> {
   const [{ generate }, { toSvgSource }] = await Promise.all([
     import('lean-qr'),
     import('lean-qr/extras/svg'),

@@ -9,7 +9,7 @@ const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz'; // Crockford: none that look
 export function newRecoveryCodes(): { readonly codes: readonly string[]; readonly digests: string[] } {
   const codes = Array.from({ length: RECOVERY_CODES }, () =>
     Array.from({ length: RECOVERY_GROUPS }, () =>
-      [...randomBytes(4)].map((octet) => LETTERS[octet & 31]).join(''),
+      [...randomBytes(4)].map((byte) => LETTERS[byte & 31]).join(''),
     ).join('-'),
   );
   return { codes, digests: codes.map(recoveryDigest) };

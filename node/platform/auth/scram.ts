@@ -20,7 +20,7 @@ export interface ScramVerifier {
 
 export const hmac = (key: Uint8Array, text: string): Buffer =>
   createHmac('sha256', key).update(text).digest();
-export const sha256 = (octets: Uint8Array): Buffer => createHash('sha256').update(octets).digest();
+export const sha256 = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
 /** RFC 5802 §3. In the thread pool: mail goes on meanwhile. */
 async function keysOf(password: string, salt: Uint8Array, rounds: number) {
@@ -32,7 +32,7 @@ async function keysOf(password: string, salt: Uint8Array, rounds: number) {
 export async function verifierText(password: string, beside: string | null): Promise<string> {
   const salt = beside === null ? randomBytes(SALT_BYTES) : readVerifier(beside).salt;
   const { storedKey, serverKey } = await keysOf(password, salt, ROUNDS);
-  const [salted, stored, server] = [salt, storedKey, serverKey].map((octets) => octets.toString('base64'));
+  const [salted, stored, server] = [salt, storedKey, serverKey].map((bytes) => bytes.toString('base64'));
   return `SCRAM-SHA-256$${ROUNDS}:${salted}$${stored}:${server}`;
 }
 
@@ -49,7 +49,7 @@ export function readVerifier(text: string): ScramVerifier {
   };
 }
 
-export async function passwordFits(
+export async function passwordMatches(
   password: string,
   { salt, rounds, storedKey }: ScramVerifier,
 ): Promise<boolean> {

@@ -10,7 +10,7 @@ const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'; // RFC 4648 §6
 
 /** Base32, as apps take it when it is typed. */
 export function newTotpSecret(): string {
-  const bits = [...randomBytes(SECRET_BYTES)].map((octet) => octet.toString(2).padStart(8, '0')).join('');
+  const bits = [...randomBytes(SECRET_BYTES)].map((byte) => byte.toString(2).padStart(8, '0')).join('');
   return (bits.match(/.{5}/g) ?? []).map((five) => BASE32[Number.parseInt(five, 2)]).join('');
 }
 

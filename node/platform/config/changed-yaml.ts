@@ -47,10 +47,10 @@ function saying(document: Document, node: unknown, value: unknown): unknown {
     );
     return node;
   }
-  const made = document.createNode(value, { aliasDuplicateObjects: false });
+  const created = document.createNode(value, { aliasDuplicateObjects: false });
   if (isScalar(node) || isCollection(node))
-    Object.assign(made, { comment: node.comment, commentBefore: node.commentBefore });
-  return made;
+    Object.assign(created, { comment: node.comment, commentBefore: node.commentBefore });
+  return created;
 }
 
 /** `text` must be YAML. Null where an anchor would carry the change to other entries, or lose its aliases. */

@@ -80,7 +80,7 @@ const realFile = (file: string): string => (existsSync(file) ? realpathSync(file
 const previousOf = (file: string): string => `${realFile(file)}.before`;
 
 /** False where the owner of the machine keeps the file to himself. */
-export function maySettingsBeWritten(running: Running): boolean {
+export function canWriteSettings(running: Running): boolean {
   const file = realFile(settingsFileOf(running));
   try {
     for (const path of [dirname(file), file].filter(existsSync)) accessSync(path, constants.W_OK);
@@ -113,7 +113,7 @@ function replace(path: string, content: string | Uint8Array, mode: number): void
 const modeOf = (file: string): number => (existsSync(file) ? statSync(file).mode & 0o777 : 0o644);
 
 export function writeSettings({ file, before, after, settings }: SettingsDraft): void {
-  if (!maySettingsBeWritten(settings))
+  if (!canWriteSettings(settings))
     throw new SettingsError(`The gateway's user may not write ${file} or its folder: change it by hand`);
   if (settingsText(settings) !== before)
     throw new SettingsError(`${file} was changed meanwhile: look at it again`);
@@ -122,7 +122,7 @@ export function writeSettings({ file, before, after, settings }: SettingsDraft):
 }
 
 /** The version before the last `writeSettings` is the file again. False when none is kept. */
-export function putBackSettings(running: Running): boolean {
+export function restorePreviousSettings(running: Running): boolean {
   const file = settingsFileOf(running);
   if (!existsSync(previousOf(file))) return false;
   replace(realFile(file), readFileSync(previousOf(file)), modeOf(file));

@@ -14,14 +14,14 @@ const FORMS = 'write example.org, .example.org for its subdomains, an address, o
 const RANGE = 'is no IP address and no range as 192.0.2.0/24';
 
 /** `written` gives what stands in the file at a path. */
-export function withoutIgnored(settings: Settings, written: (path: Path) => unknown, tell: Tell): Settings {
+export function withoutIgnored(settings: Settings, written: (path: Path) => unknown, notify: Tell): Settings {
   const { send, web, portal, publish, fetch } = settings;
   const usable = (path: Path, list: readonly string[], fits: (text: string) => boolean): string[] =>
     list.filter((text) => {
       if (fits(text)) return true;
       const items = written(path);
       const at = Array.isArray(items) ? items.findIndex((item) => String(item).includes(text)) : -1;
-      tell(at < 0 ? path : [...path, at], `'${text}' ${RANGE}`);
+      notify(at < 0 ? path : [...path, at], `'${text}' ${RANGE}`);
       return false;
     });
   return {
@@ -31,12 +31,12 @@ export function withoutIgnored(settings: Settings, written: (path: Path) => unkn
       routes: send.routes.flatMap((row, i) => {
         const path = ['send', 'routes', i];
         const hasPort = written([...path, 'port']) !== undefined;
-        return rowsOf(withOthers(withHost(row, hasPort, path, tell), path, tell), path, tell);
+        return rowsOf(withOthers(withHost(row, hasPort, path, notify), path, notify), path, notify);
       }),
     },
     web: { ...web, trustedProxies: usable(['web', 'trustedProxies'], web.trustedProxies, isProxyRange) },
     portal: portal && {
-      ...withBothFiles(portal, tell),
+      ...withBothFiles(portal, notify),
       trustedProxies: usable(['portal', 'trustedProxies'], portal.trustedProxies, isProxyRange),
     },
     publish: publish && {
@@ -48,42 +48,45 @@ export function withoutIgnored(settings: Settings, written: (path: Path) => unkn
 }
 
 /** `domain: a.example, b.example` are two rows of the mailer table. */
-function rowsOf(row: Route, path: Path, tell: Tell): Route[] {
+function rowsOf(row: Route, path: Path, notify: Tell): Route[] {
   const domains = writtenAddresses(row.domain);
-  if (domains.length === 0) tell([...path, 'domain'], `names no domain: ${FORMS}`);
+  if (domains.length === 0) notify([...path, 'domain'], `names no domain: ${FORMS}`);
   return domains.flatMap((text) => {
     const domain = routeDomain(text);
-    if (domain === null) tell([...path, 'domain'], `'${text}' can never match: ${FORMS}`);
+    if (domain === null) notify([...path, 'domain'], `'${text}' can never match: ${FORMS}`);
     return [{ ...row, domain: domain ?? text }];
   });
 }
 
 /** A row with a host that is none stays: without it the mail would take another way than it should, perhaps in clear. */
-function withHost(row: Route, hasPort: boolean, path: Path, tell: Tell): Route {
+function withHost(row: Route, hasPort: boolean, path: Path, notify: Tell): Route {
   const read = writtenHop(row.host);
   if (read !== null && (read.port === null || read.port === row.port || !hasPort))
     return { ...row, host: read.host, port: read.port ?? row.port };
   const problem =
     read === null ? 'is no host name and no address' : `names another port than \`port\`, ${row.port}`;
-  tell([...path, 'host'], `'${row.host}' ${problem}: the mail of this route waits`);
+  notify([...path, 'host'], `'${row.host}' ${problem}: the mail of this route waits`);
   return row;
 }
 
 /** What is no host among several is left out: the others do. */
-function withOthers(row: Route, path: Path, tell: Tell): Route {
+function withOthers(row: Route, path: Path, notify: Tell): Route {
   if (row.otherHosts === undefined) return row;
   const otherHosts = row.otherHosts.filter((host, i) => {
     if (writtenHop(host) !== null) return true;
-    tell([...path, 'otherHosts', i], `'${host}' is no host name and no address`);
+    notify([...path, 'otherHosts', i], `'${host}' is no host name and no address`);
     return false;
   });
   return { ...row, otherHosts };
 }
 
-function withBothFiles(portal: NonNullable<Settings['portal']>, tell: Tell): NonNullable<Settings['portal']> {
+function withBothFiles(
+  portal: NonNullable<Settings['portal']>,
+  notify: Tell,
+): NonNullable<Settings['portal']> {
   const { tlsCertificate, tlsKey, ...plain } = portal;
   if ((tlsCertificate === undefined) === (tlsKey === undefined)) return portal;
   const [there, missing] = tlsKey === undefined ? ['tlsCertificate', 'tlsKey'] : ['tlsKey', 'tlsCertificate'];
-  tell(['portal', there], `needs ${missing} beside it: the portal speaks plain HTTP`);
+  notify(['portal', there], `needs ${missing} beside it: the portal speaks plain HTTP`);
   return plain;
 }

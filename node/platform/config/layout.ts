@@ -60,7 +60,7 @@ export interface Layout {
   /** Which mail domains are ours, for `receive`. Written by `protect`. */
   readonly receivePolicy: string;
   /** Connection rules and limits for all connections, for `receive`. Written by `protect`. */
-  readonly receiveDoor: string;
+  readonly receiveConnectionRules: string;
   /** There in a cluster, where something newer can be missing in it. Written by `protect`. */
   readonly receivePolicyUntil: string;
   /** Of `protect`, for `receive`: until when nothing is missing (node/mail/protect/receive-config/policy-lease.ts). */
@@ -152,7 +152,7 @@ export interface Layout {
   readonly portalReady: string;
   readonly portalSpare: string;
   /** Where the desk writes answers before they are in the spool. Same file system as `spoolReady`. */
-  readonly deskIncoming: string;
+  readonly portalBackendIncoming: string;
   /** Of a webmail server: mailboxes, settings, its key. Only `webmail`. */
   readonly webmail: string;
   /** Sockets of its processes, one a session. */
@@ -211,7 +211,7 @@ export function layoutOf(root: string): Layout {
     webTls: at('web', 'tls'),
     publishTls: at('publish', 'tls'),
     receivePolicy: at('spool', 'receive-policy.json'),
-    receiveDoor: at('spool', 'receive-door.json'),
+    receiveConnectionRules: at('spool', 'receive-door.json'),
     receivePolicyUntil: at('spool', 'receive-policy-until'),
     policyUntilSocket: at('run', 'policy-until.sock'),
     receiveDevices: at('spool', 'receive-devices.json'),
@@ -260,7 +260,7 @@ export function layoutOf(root: string): Layout {
     portalIncoming: at('portal', 'incoming'),
     portalReady: at('portal', 'ready'),
     portalSpare: at('portal', 'spare'),
-    deskIncoming: at('spool', 'desk'),
+    portalBackendIncoming: at('spool', 'desk'),
     webmail: at('webmail'),
     webmailSessions: at('run', 'wm'),
     webmailWritten: at('webmail', 'written'),

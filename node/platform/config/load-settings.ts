@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { valueProblem } from '#domain/kernel/text/value-problem.ts';
 import { withoutIgnored } from './ignored-entries.ts';
-import { openToStrangers } from './never-inside.ts';
+import { openToUntrusted } from './never-inside.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
 import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
@@ -32,7 +32,7 @@ function parseSettings(text: string, name: string): Settings {
     );
   const parsed = settingsSchema.safeParse(yaml.value ?? {});
   if (parsed.success) {
-    const open = openToStrangers(parsed.data);
+    const open = openToUntrusted(parsed.data);
     if (open) {
       const path = ['receive', 'listeners', open.index, 'peers'];
       throw new SettingsError(`${name}:${yaml.lineOf(path)}: ${path.join('.')}: ${open.problem}`);

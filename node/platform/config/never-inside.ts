@@ -10,7 +10,7 @@ import { isLoopback } from './written-settings.ts';
 export const NEVER_INSIDE_VARIABLE = 'SEALGATE_NEVER_INSIDE';
 
 /** The first listener that takes one of them for inside, and what to say; null: there is none. */
-export function openToStrangers({ receive }: Settings): { index: number; problem: string } | null {
+export function openToUntrusted({ receive }: Settings): { index: number; problem: string } | null {
   const addresses = (process.env[NEVER_INSIDE_VARIABLE] ?? '').split(' ').filter((one) => one !== '');
   for (const [index, { zone, address, peers }] of receive.listeners.entries()) {
     if (zone !== 'inside' || isLoopback(address)) continue;

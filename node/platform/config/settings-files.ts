@@ -59,10 +59,10 @@ function resolved(schema: Schema, value: unknown, folder: string): unknown {
 function besideOrHere(folder: string, path: string): string {
   const beside = resolve(folder, path);
   const here = resolve(path);
-  return here !== beside && !isThere(beside) && isThere(here) ? here : beside;
+  return here !== beside && !exists(beside) && exists(here) ? here : beside;
 }
 
 /** A process that is shut in may not even ask about files of others; its own ones are those that the supervisor found. */
-function isThere(path: string): boolean {
+function exists(path: string): boolean {
   return (process.permission?.has('fs.read', path) ?? true) && existsSync(path);
 }

@@ -49,7 +49,7 @@ export function isProxyRange(text: string): boolean {
   if (PROXY_NAMES.includes(text)) return true;
   const [address = '', mask = ''] = text.split('/');
   if (isIPv4(mask)) {
-    const bits = mask.split('.').map((octet) => Number(octet).toString(2).padStart(8, '0'));
+    const bits = mask.split('.').map((byte) => Number(byte).toString(2).padStart(8, '0'));
     return isIPv4(address) && /^1+0*$/.test(bits.join('')) && text === `${address}/${mask}`;
   }
   return isRange(text) && !/\/0+$/.test(text);

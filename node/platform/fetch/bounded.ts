@@ -4,7 +4,7 @@ import type { FetchFailure } from './port.ts';
 import { withoutNodeAdvice } from './trust-options.ts';
 
 /** The server sent nothing for too long. */
-export class Silence extends Error {
+export class NoResponse extends Error {
   readonly code = 'ETIMEDOUT';
   constructor(silenceMs: number) {
     super(`no data for ${silenceMs} ms`);
@@ -20,7 +20,7 @@ export async function bounded<End>(
     return await ask(signal);
   } catch (error) {
     if (signal.aborted) return { kind: 'timeout', detail: `no answer within ${timeoutMs} ms` };
-    if (error instanceof Silence) return { kind: 'timeout', detail: error.message };
+    if (error instanceof NoResponse) return { kind: 'timeout', detail: error.message };
     if (error instanceof Refused) return { kind: 'refused', detail: error.message };
     const { message, code, isProxied } = error as Error & Pick<FetchFailure, 'code' | 'isProxied'>;
     return {

@@ -3,13 +3,13 @@ import type { BlockList } from 'node:net';
 import { Attribute, Change } from 'ldapts';
 import { bounded } from './bounded.ts';
 import { withDirectory } from './directory-connection.ts';
-import { inWords } from './ldap-result.ts';
-import type { DirectoryChange, DirectoryChangeEnd, DirectoryChanges } from './port.ts';
+import { describeLdapError } from './ldap-result.ts';
+import type { DirectoryChange, DirectoryChangeResult, DirectoryChanges } from './port.ts';
 
 export async function changeDirectory(
   wanted: DirectoryChanges,
   also: BlockList | null,
-): Promise<DirectoryChangeEnd> {
+): Promise<DirectoryChangeResult> {
   if (!wanted.startTls && !wanted.server.startsWith('ldaps:'))
     return { kind: 'refused', detail: 'it is written by TLS only: use ldaps:// or StartTLS' };
   return bounded(wanted.timeoutMs, (signal) =>
@@ -19,7 +19,7 @@ export async function changeDirectory(
         await client.modify(dn, values.flatMap(changesOf)).catch((error: Error & { code?: unknown }) => {
           // The server's word is about this entry; anything else ends them all.
           if (typeof error.code !== 'number') throw error;
-          refused.push({ dn, detail: inWords(error).message });
+          refused.push({ dn, detail: describeLdapError(error).message });
         });
       }
       return { kind: 'ok', refused } as const;
@@ -30,8 +30,8 @@ export async function changeDirectory(
 function changesOf({ attribute, add, remove }: DirectoryChange['values'][number]): Change[] {
   const change = (operation: 'add' | 'delete', values: readonly Uint8Array[]): Change[] => {
     if (values.length === 0) return [];
-    const octets = values.map((value) => Buffer.from(value));
-    return [new Change({ operation, modification: new Attribute({ type: attribute, values: octets }) })];
+    const bytes = values.map((value) => Buffer.from(value));
+    return [new Change({ operation, modification: new Attribute({ type: attribute, values: bytes }) })];
   };
   return [...change('delete', remove), ...change('add', add)];
 }

@@ -7,9 +7,9 @@
 import { type BlockList, connect, isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import { Client, type MessageParser, PagedResultsControl, SearchReference, SearchResponse } from 'ldapts';
-import { Silence } from './bounded.ts';
+import { NoResponse } from './bounded.ts';
 import { guardedLookup, refuseInside } from './guarded-lookup.ts';
-import { inWords, withoutAnswer } from './ldap-result.ts';
+import { describeLdapError, withoutAnswer } from './ldap-result.ts';
 import type { DirectoryServer } from './port.ts';
 import { trustOptions, withoutNodeAdvice } from './trust-options.ts';
 
@@ -32,13 +32,13 @@ export async function withDirectory<T>(
     socket = opened;
     if (silenceMs !== undefined) {
       opened.setTimeout(silenceMs, () => {
-        failure = new Silence(silenceMs);
+        failure = new NoResponse(silenceMs);
         opened.destroy(failure);
       });
     }
     let size = 0;
-    opened.on('data', (piece: Buffer) => {
-      size += piece.length;
+    opened.on('data', (chunk: Buffer) => {
+      size += chunk.length;
       if (size <= bytesMax) return;
       failure = new TooLarge();
       opened.destroy(failure);
@@ -75,7 +75,9 @@ export async function withDirectory<T>(
     return done;
   } catch (error) {
     if (error instanceof Error) error.message = withoutNodeAdvice(error.message);
-    throw failure ?? (hasAnswered ? inWords(error as Error) : withoutAnswer(error as Error, server));
+    throw (
+      failure ?? (hasAnswered ? describeLdapError(error as Error) : withoutAnswer(error as Error, server))
+    );
   } finally {
     signal.removeEventListener('abort', giveUp);
     socket?.destroy();

@@ -11,7 +11,7 @@ import type { Client, Entry } from 'ldapts';
 import { bounded } from './bounded.ts';
 import { TooLarge, withDirectory } from './directory-connection.ts';
 import { referredServers } from './directory-referral.ts';
-import type { DirectoryEnd, DirectoryEntry, DirectorySearch, FetchEnd, GetRequest } from './port.ts';
+import type { DirectoryEntry, DirectoryResult, DirectorySearch, FetchResult, GetRequest } from './port.ts';
 
 /** ldapts gives values as UTF-8 but for those whose attribute is in its list: here all are octets. */
 class EveryAttribute extends Array<string> {
@@ -25,7 +25,7 @@ const PAGE_ENTRIES = 500; // Active Directory gives 1,000 at most, OpenLDAP 500 
 export async function searchDirectory(
   wanted: DirectorySearch,
   also: BlockList | null,
-): Promise<DirectoryEnd> {
+): Promise<DirectoryResult> {
   const { timeoutMs, bytesMax, entriesMax } = wanted;
   let code: unknown;
   const end = await bounded(timeoutMs, async (signal) => {
@@ -52,12 +52,12 @@ async function searchAll(
 ): Promise<{ entries: DirectoryEntry[]; notAsked: string[] }> {
   const entries = new Map<string, DirectoryEntry>();
   const notAsked = new Set<string>();
-  const asked = new Set<string>();
+  const request = new Set<string>();
   const waiting = [{ server: wanted.server, base: wanted.base }];
   for (let place = waiting.shift(); place; place = waiting.shift()) {
     const key = `${place.server}/${place.base}`.toLowerCase();
-    if (asked.has(key)) continue;
-    asked.add(key);
+    if (request.has(key)) continue;
+    request.add(key);
     const { server } = place;
     const found = await search({ ...wanted, ...place }, also, signal).catch((error: Error) => {
       if (server !== wanted.server) error.message = `${server}, which it refers to: ${error.message}`;
@@ -175,7 +175,7 @@ function partOf(title: string): Part | null {
 export async function getFromDirectory(
   { url, timeoutMs, silenceMs, bytesMax }: GetRequest,
   also: BlockList | null,
-): Promise<FetchEnd> {
+): Promise<FetchResult> {
   const wanted = readDirectoryUrl(url);
   if (wanted === null) return { kind: 'refused', detail: 'the address names no server or no attribute' };
   const end = await searchDirectory({ ...wanted, timeoutMs, silenceMs, bytesMax, entriesMax: 1 }, also);

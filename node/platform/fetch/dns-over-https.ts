@@ -22,8 +22,8 @@ async function ask(name: string, type: 'A' | 'AAAA', post: Post): Promise<string
     encode({ type: 'query', id: 0, flags: RECURSION_DESIRED, questions: [{ name, type }] }),
   );
   let message = Buffer.alloc(0);
-  for await (const piece of response as AsyncIterable<Buffer>) {
-    message = Buffer.concat([message, piece]);
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    message = Buffer.concat([message, chunk]);
     if (message.length > MESSAGE_BYTES_MAX) throw new Error('the response is too large');
   }
   if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`);

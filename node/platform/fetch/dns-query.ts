@@ -11,7 +11,7 @@ import { connect } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { AUTHENTIC_DATA, type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet';
 import { bounded } from './bounded.ts';
-import type { DnsEnd } from './port.ts';
+import type { DnsResult } from './port.ts';
 
 export interface Resolver {
   readonly host: string;
@@ -22,7 +22,7 @@ export const TXT = 16;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
 /** Text by the system's resolver, for whoever does not need to know whether it was validated. */
-export function askSystemForText({ name, timeoutMs }: { name: string; timeoutMs: number }): Promise<DnsEnd> {
+export function querySystemTxt({ name, timeoutMs }: { name: string; timeoutMs: number }): Promise<DnsResult> {
   const system = new SystemResolver({ timeout: Math.ceil(timeoutMs / 2), tries: 2 });
   return bounded(timeoutMs, async () => {
     const found = await system.resolveTxt(name).catch((error: Error & { code?: string }) => {
@@ -33,21 +33,21 @@ export function askSystemForText({ name, timeoutMs }: { name: string; timeoutMs:
   });
 }
 
-export function askDns(
+export function queryDns(
   { name, type, timeoutMs }: { name: string; type: number; timeoutMs: number },
   resolver: Resolver,
-): Promise<DnsEnd> {
+): Promise<DnsResult> {
   return bounded(timeoutMs, async (signal) => {
-    const answer = await exchange(name, type, resolver, signal);
-    const rcode = (answer as { rcode?: string }).rcode;
+    const response = await exchange(name, type, resolver, signal);
+    const rcode = (response as { rcode?: string }).rcode;
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN')
       return { kind: 'failed', detail: `the resolver says ${rcode}` };
-    const records = (answer.answers ?? []).flatMap((one) => {
+    const records = (response.answers ?? []).flatMap((one) => {
       const { type: found, data } = one as { type: string; data: unknown };
       if (type === TXT && found === 'TXT') return [Buffer.concat([data].flat() as Buffer[])];
       return found === `UNKNOWN_${type}` && data instanceof Uint8Array ? [data] : [];
     });
-    return { kind: 'ok', validated: ((answer.flags ?? 0) & AUTHENTIC_DATA) !== 0, records };
+    return { kind: 'ok', validated: ((response.flags ?? 0) & AUTHENTIC_DATA) !== 0, records };
   });
 }
 
@@ -58,19 +58,19 @@ async function exchange(
   signal: AbortSignal,
 ): Promise<Packet> {
   const id = 1 + Math.floor(Math.random() * 65_534);
-  const question = { name, type: `UNKNOWN_${type}` as 'TXT', class: 'IN' } as const;
+  const query = { name, type: `UNKNOWN_${type}` as 'TXT', class: 'IN' } as const;
   const socket = addAbortSignal(signal, connect({ ...resolver }));
   try {
     await once(socket, 'connect');
     const flags = RECURSION_DESIRED | AUTHENTIC_DATA;
-    socket.write(streamEncode({ type: 'query', id, flags, questions: [question] }));
-    const pieces: Buffer[] = [];
-    for await (const piece of socket as AsyncIterable<Buffer>) {
-      pieces.push(piece);
-      const all = Buffer.concat(pieces);
+    socket.write(streamEncode({ type: 'query', id, flags, questions: [query] }));
+    const chunks: Buffer[] = [];
+    for await (const chunk of socket as AsyncIterable<Buffer>) {
+      chunks.push(chunk);
+      const all = Buffer.concat(chunks);
       if (all.length < 2 || all.length < all.readUInt16BE(0) + 2) continue;
-      const answer = streamDecode(all);
-      if (answer?.id === id) return answer;
+      const response = streamDecode(all);
+      if (response?.id === id) return response;
       throw new Error('the answer is not to this question');
     }
     throw new Error('the resolver closed the connection');

@@ -2,7 +2,7 @@
  * Records of other domains as Node gives them, for the checks of mail: answers are kept for a minute, and a resolver that
  * answers nothing any more is not waited for again and again.
  *
- * By the resolver of the settings, else the system's. Nothing here is validated by DNSSEC (dns-question.ts does that).
+ * By the resolver of the settings, else the system's. Nothing here is validated by DNSSEC (dns-query.ts does that).
  */
 
 import { lookup, Resolver } from 'node:dns/promises';
@@ -10,7 +10,7 @@ import { isIP } from 'node:net';
 import { LRUCache } from 'lru-cache';
 import { bounded } from './bounded.ts';
 import type { Resolver as Server } from './dns-query.ts';
-import type { RecordsEnd, RecordType } from './port.ts';
+import type { RecordsResult, RecordType } from './port.ts';
 
 interface Question {
   readonly name: string;
@@ -30,18 +30,18 @@ const UNANSWERED_MAX = 8;
 const SILENT_MS = 20_000;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
-export function dnsRecords(server: Server | null): (question: Question) => Promise<RecordsEnd> {
-  const kept = new LRUCache<string, { readonly end: Promise<RecordsEnd>; untilMs: number }>({
+export function dnsRecords(server: Server | null): (query: Question) => Promise<RecordsResult> {
+  const kept = new LRUCache<string, { readonly end: Promise<RecordsResult>; untilMs: number }>({
     max: KEPT_MAX,
   });
   let resolver: Promise<Resolver> | null = null;
   let unanswered = 0;
   let silentUntilMs = 0;
 
-  async function ask({ name, type, timeoutMs }: Question): Promise<RecordsEnd> {
+  async function ask({ name, type, timeoutMs }: Question): Promise<RecordsResult> {
     if (performance.now() < silentUntilMs)
       return { kind: 'timeout', detail: 'the DNS resolver does not answer' };
-    const end = await bounded(timeoutMs, async (signal): Promise<RecordsEnd> => {
+    const end = await bounded(timeoutMs, async (signal): Promise<RecordsResult> => {
       resolver ??= resolverAt(server);
       const records = (await resolver).resolve(name, type);
       const cut = new Promise<never>((_, reject) =>
@@ -61,11 +61,11 @@ export function dnsRecords(server: Server | null): (question: Question) => Promi
     return end;
   }
 
-  return (question) => {
-    const key = `${question.type} ${question.name.toLowerCase()}`;
+  return (query) => {
+    const key = `${query.type} ${query.name.toLowerCase()}`;
     const known = kept.get(key);
-    if (known && !question.fresh && performance.now() < known.untilMs) return known.end;
-    const end = ask(question);
+    if (known && !query.fresh && performance.now() < known.untilMs) return known.end;
+    const end = ask(query);
     const entry = { end, untilMs: performance.now() + KEPT_MS };
     kept.set(key, entry);
     void end.then(({ kind }) => {

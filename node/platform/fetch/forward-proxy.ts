@@ -9,7 +9,7 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
-import { Silence } from './bounded.ts';
+import { NoResponse } from './bounded.ts';
 import type { ProxyChoice } from './proxy-guard.ts';
 import { type TlsTrust, tlsOptions } from './trust-options.ts';
 
@@ -51,7 +51,7 @@ export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyU
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const port = Number(url.port || (isSecure ? 443 : 80));
   const socket = isSecure ? connectTls({ port, ...tlsOptions(host, trust) }) : connect({ host, port });
-  const giveUp = (): void => void socket.destroy(new Silence(silenceMs));
+  const giveUp = (): void => void socket.destroy(new NoResponse(silenceMs));
   socket.setTimeout(silenceMs, giveUp);
   try {
     await once(socket, isSecure ? 'secureConnect' : 'connect', { signal });
@@ -75,7 +75,7 @@ export async function openTunnel(url: URL, use: ProxyUse): Promise<Socket> {
       createConnection: () => socket,
       signal: use.signal,
     });
-    const giveUp = (): void => void socket.destroy(new Silence(use.silenceMs));
+    const giveUp = (): void => void socket.destroy(new NoResponse(use.silenceMs));
     socket.once('timeout', giveUp);
     const [response] = (await once(request.end(), 'connect')) as [IncomingMessage];
     const status = response.statusCode ?? 0;
@@ -83,7 +83,7 @@ export async function openTunnel(url: URL, use: ProxyUse): Promise<Socket> {
     throw refusalOf(url, status, use);
   } catch (error) {
     socket.destroy();
-    if (error instanceof ProxyError || error instanceof Silence) throw error;
+    if (error instanceof ProxyError || error instanceof NoResponse) throw error;
     throw new ProxyError(`the proxy opened no connection to ${target}: ${(error as Error).message}`);
   }
 }

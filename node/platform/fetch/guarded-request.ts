@@ -5,10 +5,10 @@ import { mayConnect } from './address-guard.ts';
 import { bounded } from './bounded.ts';
 import { type HttpSettings, sendHttp } from './http-client.ts';
 import type {
-  ExchangeEnd,
   ExchangeRequest,
-  FetchEnd,
+  ExchangeResult,
   FetchFailure,
+  FetchResult,
   GetRequest,
   PostRequest,
   Redirects,
@@ -24,7 +24,7 @@ export function guardedGet(
   wanted: GetRequest,
   also: BlockList | null,
   settings: HttpSettings = {},
-): Promise<FetchEnd> {
+): Promise<FetchResult> {
   const { etag, lastModified } = wanted.validators ?? {};
   const headers = {
     ...(etag && { 'if-none-match': etag }),
@@ -45,7 +45,7 @@ export function guardedPost(
   wanted: PostRequest,
   also: BlockList | null,
   settings: HttpSettings = {},
-): Promise<FetchEnd> {
+): Promise<FetchResult> {
   return send({ ...wanted, method: 'POST' }, 'moved', also, settings, async (response) => {
     const status = response.statusCode ?? 0;
     return status >= 200 && status < 300 ? bodyOf(response, wanted.bytesMax) : statusFailure(response);
@@ -57,7 +57,7 @@ export function guardedExchange(
   wanted: ExchangeRequest,
   also: BlockList | null,
   settings: HttpSettings = {},
-): Promise<ExchangeEnd> {
+): Promise<ExchangeResult> {
   return send(wanted, 'no-downgrade', also, settings, async (response) => {
     const end = await bodyOf(response, wanted.bytesMax);
     if (end.kind !== 'ok') return end;
@@ -98,14 +98,14 @@ function validatorsOf({ headers }: IncomingMessage): GetRequest['validators'] & 
   return { ...(VALIDATOR.test(etag) && { etag }), ...(VALIDATOR.test(lastModified) && { lastModified }) };
 }
 
-async function bodyOf(response: IncomingMessage, bytesMax: number): Promise<FetchEnd> {
-  const pieces: Buffer[] = [];
+async function bodyOf(response: IncomingMessage, bytesMax: number): Promise<FetchResult> {
+  const chunks: Buffer[] = [];
   let size = 0;
-  for await (const piece of response as AsyncIterable<Buffer>) {
-    size += piece.length;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length;
     if (size > bytesMax) return { kind: 'too-large', detail: `more than ${bytesMax} bytes` };
-    pieces.push(piece);
+    chunks.push(chunk);
   }
   if (!response.complete) return { kind: 'failed', detail: 'cut off' };
-  return { kind: 'ok', bytes: Buffer.concat(pieces), mediaType: response.headers['content-type'] ?? '' };
+  return { kind: 'ok', bytes: Buffer.concat(chunks), mediaType: response.headers['content-type'] ?? '' };
 }

@@ -11,7 +11,7 @@ import { connect as connectTls } from 'node:tls';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readAuthorityFile } from '#node/platform/config/read-text-file.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { Silence } from './bounded.ts';
+import { NoResponse } from './bounded.ts';
 import { addressesByHttps, DNS_MESSAGE } from './dns-over-https.ts';
 import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, refusalOf } from './forward-proxy.ts';
 import { lookupAmong, type MayConnect, Refused, refuseUnless } from './guarded-lookup.ts';
@@ -197,7 +197,7 @@ function sendOn(socket: Socket, wanted: HttpRequest, origin = ''): Promise<Incom
       response = arrived;
       resolve(arrived);
     });
-    socket.setTimeout(silenceMs, () => (response ?? request).destroy(new Silence(silenceMs)));
+    socket.setTimeout(silenceMs, () => (response ?? request).destroy(new NoResponse(silenceMs)));
     request.on('error', reject).end(body);
     request.on('close', () => reject(new Error('the connection ended without a response')));
   }).catch((error: Error) => {

@@ -32,27 +32,28 @@ const SIGN_IN: Readonly<Record<string, string>> = {
 };
 
 /** An error with the server's own words behind ours, and its number; any other stays what it is. */
-export function inWords(error: Error & { readonly code?: unknown }): Error {
+export function describeLdapError(error: Error & { readonly code?: unknown }): Error {
   const { code, message } = error;
   const words = typeof code === 'number' ? WORDS[code] : undefined;
   if (words === undefined) return error;
-  const why = code === 49 ? SIGN_IN[/\bdata ([0-9a-f]+)\b/i.exec(message)?.[1]?.toLowerCase() ?? ''] : null;
-  const said = message.replace(/\s*Code: 0x[0-9a-f]+\s*$/i, '').trim();
-  return Object.assign(new Error(why || (said === '' ? words : `${words} (${said})`)), { code });
+  const reason =
+    code === 49 ? SIGN_IN[/\bdata ([0-9a-f]+)\b/i.exec(message)?.[1]?.toLowerCase() ?? ''] : null;
+  const output = message.replace(/\s*Code: 0x[0-9a-f]+\s*$/i, '').trim();
+  return Object.assign(new Error(reason || (output === '' ? words : `${words} (${output})`)), { code });
 }
 
 /** Of a server that has not said a word of LDAP: a port for TLS hangs up on whoever speaks in clear, and the other way round. */
 export function withoutAnswer(error: Error & { readonly code?: unknown }, server: string): Error {
   const { code, message } = error;
-  const told = (words: string): Error => Object.assign(new Error(words), { code });
+  const errorOf = (words: string): Error => Object.assign(new Error(words), { code });
   if (server.startsWith('ldaps:'))
     return code === 'ERR_SSL_WRONG_VERSION_NUMBER' || /before secure TLS connection/.test(message)
-      ? told(
+      ? errorOf(
           'the server hung up before TLS began: if this is its port without TLS (usually 389), use ldap:// with StartTLS',
         )
       : error;
   return /^(?:Connection closed before|Socket error)/.test(message)
-    ? told(
+    ? errorOf(
         'the server hung up without an answer: if this is its port for TLS (usually 636 or 3269), use ldaps://',
       )
     : error;

@@ -48,7 +48,7 @@ export const REDIRECTS = [
 ] as const;
 export type Redirects = (typeof REDIRECTS)[number];
 
-export type FetchEnd =
+export type FetchResult =
   | {
       readonly kind: 'ok';
       readonly bytes: Uint8Array;
@@ -61,7 +61,7 @@ export type FetchEnd =
   | FetchFailure;
 
 /** Any status is `ok`. Header names in lower case. */
-export type ExchangeEnd =
+export type ExchangeResult =
   | {
       readonly kind: 'ok';
       readonly status: number;
@@ -142,7 +142,7 @@ export interface DirectoryEntry {
   readonly attributes: Readonly<Record<string, readonly Uint8Array[]>>;
 }
 
-export type DirectoryEnd =
+export type DirectoryResult =
   | {
       readonly kind: 'ok';
       readonly entries: readonly DirectoryEntry[];
@@ -165,12 +165,12 @@ export interface DirectoryChanges extends DirectoryServer {
   readonly changes: readonly DirectoryChange[];
 }
 
-export type DirectoryChangeEnd =
+export type DirectoryChangeResult =
   /** `refused`: entries that the server did not let us change, and why; all others are changed. */
   | { readonly kind: 'ok'; readonly refused: readonly { readonly dn: string; readonly detail: string }[] }
   | FetchFailure;
 
-export type DnsEnd =
+export type DnsResult =
   | {
       readonly kind: 'ok';
       /** The resolver has validated the answer by DNSSEC, also one without records. */
@@ -182,7 +182,7 @@ export type DnsEnd =
 
 export type RecordType = 'A' | 'AAAA' | 'MX' | 'TXT' | 'PTR' | 'CNAME';
 
-export type RecordsEnd =
+export type RecordsResult =
   /** As `dns.resolve` of Node gives them for the type. */
   | { readonly kind: 'ok'; readonly records: readonly unknown[] }
   /** There is no such name, or it has no record of this type. */
@@ -200,27 +200,27 @@ export interface SecureAnswer {
   readonly owner: string;
 }
 
-export type SecureEnd = ({ readonly kind: 'ok' } & SecureAnswer) | FetchFailure;
+export type SecureResult = ({ readonly kind: 'ok' } & SecureAnswer) | FetchFailure;
 
 export interface FetchPort {
   /** By http, https, ldap and ldaps (RFC 4516: the first value of the first attribute that the address names). */
-  get(request: GetRequest): Promise<FetchEnd>;
+  get(request: GetRequest): Promise<FetchResult>;
   /** Delivers a body; any 2xx is `ok`. After 429 or 503, requests to this URL fail at once until `Retry-After`, an hour at most. */
-  post(request: PostRequest): Promise<FetchEnd>;
+  post(request: PostRequest): Promise<FetchResult>;
   /** For protocols on top of HTTP. */
-  exchange(request: ExchangeRequest): Promise<ExchangeEnd>;
-  searchDirectory(request: DirectorySearch): Promise<DirectoryEnd>;
+  exchange(request: ExchangeRequest): Promise<ExchangeResult>;
+  searchDirectory(request: DirectorySearch): Promise<DirectoryResult>;
   /** By TLS only. */
-  changeDirectory(request: DirectoryChanges): Promise<DirectoryChangeEnd>;
+  changeDirectory(request: DirectoryChanges): Promise<DirectoryChangeResult>;
   /** `type`: its number (RFC 1035 §3.2.2). Asks the resolver of the settings; where none is set, text alone, the system's. */
-  askDns(request: { name: string; type: number; timeoutMs: number }): Promise<DnsEnd>;
+  askDns(request: { name: string; type: number; timeoutMs: number }): Promise<DnsResult>;
   /** Whether or not the answer was validated; it may be a minute old, unless a fresh one is wanted. */
   dnsRecords(request: {
     name: string;
     type: RecordType;
     timeoutMs: number;
     fresh?: boolean;
-  }): Promise<RecordsEnd>;
+  }): Promise<RecordsResult>;
   /** As `send` looks things up for the way to a mail server; by the system's resolver, where none validates, nothing is secure. */
-  secureRecords(request: { name: string; type: SecureType }): Promise<SecureEnd>;
+  secureRecords(request: { name: string; type: SecureType }): Promise<SecureResult>;
 }

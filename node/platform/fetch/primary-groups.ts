@@ -3,7 +3,7 @@
  * `primaryGroupID`, accounts of Unix in `gidNumber` (RFC 2307).
  */
 import { filterText } from './filter-text.ts';
-import type { DirectoryEnd, DirectoryEntry } from './port.ts';
+import type { DirectoryEntry, DirectoryResult } from './port.ts';
 import { securityId } from './security-id.ts';
 
 export const PRIMARY_GROUP_ATTRIBUTES = ['primaryGroupID', 'objectSid', 'gidNumber', 'uid'];
@@ -13,24 +13,27 @@ const NO_SUCH_OBJECT = '32';
 const NUMBERS_MAX = 1000; // With more, each account has a group of its own: one question for all groups is less.
 
 /** For groups in the same directory. */
-type Search = (filter: string, attributes: readonly string[]) => Promise<DirectoryEnd>;
+type Search = (filter: string, attributes: readonly string[]) => Promise<DirectoryResult>;
 
 /** Adds it to `memberof`. */
 export async function withPrimaryGroups(
   entries: readonly DirectoryEntry[],
   search: Search,
-): Promise<DirectoryEnd> {
+): Promise<DirectoryResult> {
   const end = await withWindowsGroups(entries, search);
   return end.kind === 'ok' ? withUnixGroups(end.entries, search) : end;
 }
 
-async function withWindowsGroups(entries: readonly DirectoryEntry[], search: Search): Promise<DirectoryEnd> {
+async function withWindowsGroups(
+  entries: readonly DirectoryEntry[],
+  search: Search,
+): Promise<DirectoryResult> {
   const ids = [...new Set(entries.flatMap((entry) => primaryGroup(entry) ?? []))];
   const names = new Map<string, Uint8Array>();
   for (let at = 0; at < ids.length; at += GROUPS_AT_ONCE) {
     const some = ids.slice(at, at + GROUPS_AT_ONCE);
-    const asked = some.map((id) => `(objectSid=${filterText(id)})`);
-    const end = await search(`(|${asked.join('')})`, ['objectSid']);
+    const request = some.map((id) => `(objectSid=${filterText(id)})`);
+    const end = await search(`(|${request.join('')})`, ['objectSid']);
     if (end.kind !== 'ok') return end;
     for (const { dn, attributes } of end.entries) {
       const id = securityId(attributes.objectsid?.[0] ?? new Uint8Array());
@@ -46,7 +49,7 @@ async function withWindowsGroups(entries: readonly DirectoryEntry[], search: Sea
   };
 }
 
-async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search): Promise<DirectoryEnd> {
+async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search): Promise<DirectoryResult> {
   const numberOf = (entry: DirectoryEntry): string =>
     entry.attributes.primarygroupid ? '' : textOf(entry, 'gidnumber');
   const numbers = [...new Set(entries.map(numberOf))].filter((number) => /^\d+$/.test(number));
@@ -54,8 +57,8 @@ async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search
   const some = numbers.length > NUMBERS_MAX ? ['*'] : numbers;
   let found: readonly DirectoryEntry[] = [];
   for (let at = 0; at < some.length; at += GROUPS_AT_ONCE) {
-    const asked = some.slice(at, at + GROUPS_AT_ONCE).map((number) => `(gidNumber=${number})`);
-    const end = await search(`(&(objectClass=posixGroup)(|${asked.join('')}))`, ['gidNumber']);
+    const request = some.slice(at, at + GROUPS_AT_ONCE).map((number) => `(gidNumber=${number})`);
+    const end = await search(`(&(objectClass=posixGroup)(|${request.join('')}))`, ['gidNumber']);
     if (end.kind === 'failed' && end.code === NO_SUCH_OBJECT) break; // This user sees people alone.
     if (end.kind !== 'ok') return end;
     found = found.concat(end.entries);

@@ -32,9 +32,9 @@ interface Line {
 }
 
 /** Rejects when there is no answer in time. */
-export type AskResolver = (question: Question, timeoutMs: number) => Promise<Packet>;
+export type QueryResolver = (query: Question, timeoutMs: number) => Promise<Packet>;
 
-export function resolverLines(resolver: Resolver): AskResolver {
+export function resolverPool(resolver: Resolver): QueryResolver {
   const lines = new Set<Line>();
 
   function open(): Line {
@@ -47,8 +47,8 @@ export function resolverLines(resolver: Resolver): AskResolver {
       for (const one of line.waiting.values()) one.fail(error);
       line.waiting.clear();
     };
-    socket.on('data', (piece) => {
-      pending = Buffer.concat([pending, piece]);
+    socket.on('data', (chunk) => {
+      pending = Buffer.concat([pending, chunk]);
       while (pending.length >= LENGTH_BYTES) {
         const size = LENGTH_BYTES + pending.readUInt16BE(0);
         if (pending.length < size) return;
@@ -87,8 +87,8 @@ export function resolverLines(resolver: Resolver): AskResolver {
       waiting.set(id, {
         answer(packet) {
           clearTimeout(timer);
-          const [asked] = packet.questions ?? [];
-          if (asked?.name.toLowerCase() === name.toLowerCase()) resolve(packet);
+          const [request] = packet.questions ?? [];
+          if (request?.name.toLowerCase() === name.toLowerCase()) resolve(packet);
           else reject(new Error('its answer is not to this question'));
         },
         fail(error) {
@@ -96,25 +96,23 @@ export function resolverLines(resolver: Resolver): AskResolver {
           reject(error);
         },
       });
-      const question = { name, type: type as 'TXT', class: 'IN' } as const;
-      socket.write(
-        streamEncode({ type: 'query', id, flags: RECURSION_DESIRED | flags, questions: [question] }),
-      );
+      const query = { name, type: type as 'TXT', class: 'IN' } as const;
+      socket.write(streamEncode({ type: 'query', id, flags: RECURSION_DESIRED | flags, questions: [query] }));
     });
   }
 
-  return (question, timeoutMs) =>
-    ask(question, timeoutMs).catch((error: Error) => {
+  return (query, timeoutMs) =>
+    ask(query, timeoutMs).catch((error: Error) => {
       if (error instanceof TooLate) throw error;
-      return ask(question, timeoutMs);
+      return ask(query, timeoutMs);
     });
 }
 
 class TooLate extends Error {}
 
-function decoded(octets: Buffer): Packet | null {
+function decoded(bytes: Buffer): Packet | null {
   try {
-    return streamDecode(octets);
+    return streamDecode(bytes);
   } catch {
     return null;
   }

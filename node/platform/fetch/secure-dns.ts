@@ -10,7 +10,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { writtenHost } from '#node/platform/config/written-settings.ts';
 import type { Resolver } from './dns-query.ts';
 import type { SecureAnswer, SecureType } from './port.ts';
-import { resolverLines } from './resolver-pool.ts';
+import { resolverPool } from './resolver-pool.ts';
 
 const ANSWER_MS_MAX = 20_000; // A resolver that starts cold asks a dozen servers; the mail waits for it.
 const ALIASES_MAX = 10;
@@ -46,7 +46,7 @@ export const insecureDns: SecureDns = async (name, type) => {
 };
 
 export function secureDns(resolver: Resolver): SecureDns {
-  const lines = resolverLines(resolver);
+  const lines = resolverPool(resolver);
   const ask = (name: string, type: SecureType, flags: number): Promise<Packet> =>
     lines({ name, type, flags }, ANSWER_MS_MAX);
 

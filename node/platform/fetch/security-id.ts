@@ -5,8 +5,8 @@ const PARTS_AT = 8;
 const PART_BYTES = 4;
 
 /** `S-1-5-21-…-513`; null: these octets are none. */
-export function securityId(octets: Uint8Array): string | null {
-  const bytes = Buffer.from(octets);
+export function securityId(data: Uint8Array): string | null {
+  const bytes = Buffer.from(data);
   const [revision, count = 0] = bytes;
   if (revision !== 1 || bytes.length !== PARTS_AT + count * PART_BYTES) return null;
   const authority = bytes.readUIntBE(AUTHORITY_AT, PARTS_AT - AUTHORITY_AT);

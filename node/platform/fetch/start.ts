@@ -8,10 +8,10 @@ import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { allowedRanges } from './address-guard.ts';
 import { changeDirectory } from './change-directory.ts';
 import { getFromDirectory, searchDirectory } from './directory.ts';
-import { askDns, askSystemForText, TXT } from './dns-query.ts';
+import { queryDns, querySystemTxt, TXT } from './dns-query.ts';
 import { dnsRecords } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
-import { type DnsEnd, type ExchangeEnd, REDIRECTS, type SecureEnd } from './port.ts';
+import { type DnsResult, type ExchangeResult, REDIRECTS, type SecureResult } from './port.ts';
 import { retryHolds } from './retry-after.ts';
 import { insecureDns, secureDnsOf } from './secure-dns.ts';
 
@@ -49,7 +49,7 @@ const getRequest = urlRequest.extend({
   validators: z.strictObject({ etag: validator, lastModified: validator }).optional(),
 });
 
-const body = z.instanceof(Uint8Array).refine((octets) => octets.length <= BODY_BYTES_MAX);
+const body = z.instanceof(Uint8Array).refine((bytes) => bytes.length <= BODY_BYTES_MAX);
 const headers = z.record(
   z.string().regex(/^[a-z][a-z0-9-]{0,60}$/),
   z
@@ -85,14 +85,14 @@ const directoryRequest = directoryServer.extend({
   follow: z.array(z.string().max(300)).max(100).optional(),
 });
 
-const octets = z.array(z.instanceof(Uint8Array)).max(100);
+const bytes = z.array(z.instanceof(Uint8Array)).max(100);
 const changesRequest = directoryServer.extend({
   changes: z
     .array(
       z.strictObject({
         dn: z.string().max(2000),
         values: z
-          .array(z.strictObject({ attribute: z.string().max(100), add: octets, remove: octets }))
+          .array(z.strictObject({ attribute: z.string().max(100), add: bytes, remove: bytes }))
           .max(10),
       }),
     )
@@ -138,23 +138,23 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       },
       exchange: (params: unknown) => {
         const request = exchangeRequest.parse(params);
-        const send = (): Promise<ExchangeEnd> => guardedExchange(request, also, settings.fetch);
+        const send = (): Promise<ExchangeResult> => guardedExchange(request, also, settings.fetch);
         return request.holdsOff ? heldOff(request.url, send) : send();
       },
       searchDirectory: (params: unknown) => searchDirectory(directoryRequest.parse(params), also),
       changeDirectory: (params: unknown) => changeDirectory(changesRequest.parse(params), also),
       dnsRecords: (params: unknown) => records(recordsRequest.parse(params)),
-      secureRecords: async (params: unknown): Promise<SecureEnd> => {
+      secureRecords: async (params: unknown): Promise<SecureResult> => {
         const { name, type } = secureRequest.parse(params);
         return dns(name, type).then(
-          (answer) => ({ kind: 'ok', ...answer }),
+          (response) => ({ kind: 'ok', ...response }),
           (error: Error) => ({ kind: 'failed', detail: error.message }),
         );
       },
-      askDns: async (params: unknown): Promise<DnsEnd> => {
+      askDns: async (params: unknown): Promise<DnsResult> => {
         const request = dnsRequest.parse(params);
-        if (resolver) return askDns(request, { host: resolver.host, port: resolver.port ?? DNS_PORT });
-        if (request.type === TXT) return askSystemForText(request);
+        if (resolver) return queryDns(request, { host: resolver.host, port: resolver.port ?? DNS_PORT });
+        if (request.type === TXT) return querySystemTxt(request);
         return { kind: 'refused', detail: 'no resolver that validates is set (fetch.resolver)' };
       },
     },

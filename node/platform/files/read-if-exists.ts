@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { z } from 'zod';
 
 /** Null when it is not there. Other errors are thrown. */
-export function readIfThere(path: string): Buffer | null {
+export function readIfExists(path: string): Buffer | null {
   try {
     return readFileSync(path);
   } catch (error) {
@@ -13,13 +13,13 @@ export function readIfThere(path: string): Buffer | null {
 }
 
 /** The same as text. */
-export function readTextIfThere(path: string): string | null {
-  return readIfThere(path)?.toString('utf8') ?? null;
+export function readTextIfExists(path: string): string | null {
+  return readIfExists(path)?.toString('utf8') ?? null;
 }
 
 /** Null when it is not there, damaged, or of another form. Errors of the file system are thrown. */
 export function readSaved<T>(path: string, schema: z.ZodType<T>): T | null {
-  const text = readTextIfThere(path);
+  const text = readTextIfExists(path);
   try {
     return text === null ? null : (schema.safeParse(JSON.parse(text)).data ?? null);
   } catch {

@@ -12,7 +12,7 @@ const BEAT_MS = 1000;
 const DEAD_AFTER_MS = 10_000; // Ten missed beats: not a long garbage collection or a busy disk.
 const CATCH_UP_MS = 20;
 
-export function servePulse(path: string, onLoss: (error: Error) => void): Promise<OwnSocket> {
+export function serveHeartbeat(path: string, onLoss: (error: Error) => void): Promise<OwnSocket> {
   return ownSocket(path, { onConnection: beatOn, onLoss });
 }
 
@@ -32,7 +32,7 @@ interface Pulse {
 const followed = new Map<string, Pulse>();
 
 /** False: nobody serves there, or he has been silent for `deadAfterMs`, counted from the first question at the earliest. */
-export async function lives(path: string, deadAfterMs: number = DEAD_AFTER_MS): Promise<boolean> {
+export async function isAlive(path: string, deadAfterMs: number = DEAD_AFTER_MS): Promise<boolean> {
   const pulse = followed.get(path) ?? follow(path);
   const isHeard = (): boolean => performance.now() - pulse.heardMs < deadAfterMs;
   if (!(await pulse.connected)) return false;

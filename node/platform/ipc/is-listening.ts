@@ -6,7 +6,7 @@ const ANSWER_MS = 1000;
 type Listening = { readonly path: string } | { readonly host: string | undefined; readonly port: number };
 
 /** Without a host: of this machine. */
-export function answers(target: Listening): Promise<boolean> {
+export function isListening(target: Listening): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = 'path' in target ? connect(target.path) : connect(target.port, target.host ?? '127.0.0.1');
     const end = (up: boolean): void => {

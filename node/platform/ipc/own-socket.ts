@@ -93,7 +93,7 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
 
   mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
   await open();
-  let told = '';
+  let lastError = '';
   let mending: Promise<void> | null = null;
   const timer = setInterval(() => {
     if (mending !== null || isOurs()) return;
@@ -102,12 +102,12 @@ export async function ownSocket(named: string, owner: SocketOwner): Promise<OwnS
       .then(
         () => {
           lost.close();
-          told = '';
+          lastError = '';
           owner.onLoss(new Error(`${path} was lost and is made anew`));
         },
         (error: Error) => {
-          if (told !== error.message) owner.onLoss(error);
-          told = error.message;
+          if (lastError !== error.message) owner.onLoss(error);
+          lastError = error.message;
         },
       )
       .finally(() => {

@@ -8,17 +8,17 @@ import { tokenFileOf } from './server.ts';
 
 const RETRY_MS = 50;
 
-export interface LastingCaller<Method extends string> {
+export interface RetryingClient<Method extends string> {
   call<T>(method: Method, request: unknown): Promise<T>;
   close(): void;
 }
 
 /** Rejects with what `unavailable` makes of the last problem when the time is over. */
-export function lastingCaller<Method extends string>(
+export function retryingClient<Method extends string>(
   socketPath: string,
   waitMs: number,
   unavailable: (problem: string) => Error,
-): LastingCaller<Method> {
+): RetryingClient<Method> {
   const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
   let closed = false;
   return {

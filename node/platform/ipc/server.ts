@@ -79,11 +79,11 @@ function serveConnection(socket: Socket, token: Buffer, service: IpcService): vo
       allowed = true;
     } else if (m.more) streams.get(m.id)?.more();
     else if (m.stop) streams.get(m.id)?.abort.abort();
-    else void answer(m.id, String(m.method), m.params);
+    else void response(m.id, String(m.method), m.params);
   };
   const read = frameReader(receive, () => (allowed ? FRAME_BYTES_MAX : TOKEN_FRAME_BYTES_MAX));
 
-  async function answer(id: number, method: string, params: unknown): Promise<void> {
+  async function response(id: number, method: string, params: unknown): Promise<void> {
     try {
       const call = Object.hasOwn(service.calls, method) ? service.calls[method] : undefined;
       if (call) {

@@ -8,7 +8,7 @@ import { type OwnSocket, ownSocket } from './own-socket.ts';
 
 const ANSWER_MS = 3000;
 
-export function serveWord(
+export function serveValue(
   path: string,
   word: () => string | Promise<string>,
   onLoss: (error: Error) => void,
@@ -26,13 +26,13 @@ export function serveWord(
 }
 
 /** Null: nobody has told it in time. */
-export function askWord(path: string): Promise<string | null> {
+export function readValue(path: string): Promise<string | null> {
   return new Promise((resolve) => {
     let word = '';
     const socket = connect(path).setEncoding('utf8');
     socket.setTimeout(ANSWER_MS, () => socket.destroy());
-    socket.on('data', (piece: string) => {
-      word += piece;
+    socket.on('data', (chunk: string) => {
+      word += chunk;
     });
     socket.on('end', () => resolve(word));
     socket.on('error', () => {}); // The close follows.

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { toldFile } from '#node/platform/files/published-file.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { publishedFile } from '#node/platform/files/published-file.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
@@ -26,7 +26,7 @@ export function writeLogLevel(layout: Layout, set: SetLogLevel | null): void {
 
 /** Null: the usual level holds. */
 export function readLogLevel(layout: Layout, nowMs: number): SetLogLevel | null {
-  const text = readTextIfThere(fileOf(layout));
+  const text = readTextIfExists(fileOf(layout));
   return holding(text === null ? null : parse(text), nowMs);
 }
 
@@ -34,13 +34,13 @@ export function readLogLevel(layout: Layout, nowMs: number): SetLogLevel | null 
 export function followLogLevel({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>): void {
   if (process.permission?.has('fs.read', fileOf(layout)) === false) return;
   const usual = log.level;
-  const told = toldFile(fileOf(layout), parse, log);
-  const look = (): void => {
-    const level = holding(told(), Date.now())?.level ?? usual;
+  const published = publishedFile(fileOf(layout), parse, log);
+  const check = (): void => {
+    const level = holding(published(), Date.now())?.level ?? usual;
     if (level === log.level) return;
     log.level = level;
     log.info({ to: level }, 'log level changed');
   };
-  look();
-  setInterval(look, POLL_MS).unref();
+  check();
+  setInterval(check, POLL_MS).unref();
 }

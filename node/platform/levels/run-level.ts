@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-acts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { toldFile } from '#node/platform/files/published-file.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { publishedFile } from '#node/platform/files/published-file.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
@@ -24,7 +24,7 @@ export const writeRunLevel = (layout: Layout, set: SetRunLevel): void =>
 
 /** Null: it was never set. */
 export function readRunLevel(layout: Layout): SetRunLevel | null {
-  const text = readTextIfThere(fileOf(layout));
+  const text = readTextIfExists(fileOf(layout));
   return text === null ? null : parse(text);
 }
 
@@ -35,6 +35,6 @@ export function followRunLevel(layout: Layout, log: Log): () => RunLevel {
     log.warn({ path }, 'this unit may not read the run level, and does not obey it: add --allow-fs-read');
     return () => 'running';
   }
-  const told = toldFile(path, parse, log);
-  return () => told()?.level ?? 'running';
+  const published = publishedFile(path, parse, log);
+  return () => published()?.level ?? 'running';
 }

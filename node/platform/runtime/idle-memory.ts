@@ -17,14 +17,14 @@ const RESTING_SHARE_MAX = 0.02; // Of a core. The timers of `web` take 0.007.
 const GROWN_BYTES_MIN = 2_000_000;
 const GROWN_SHARE_MIN = 0.1;
 
-export interface RestingThread {
+export interface IdleThread {
   /** Processor time so far. */
   usedMs(): number;
   heldBytes(): number;
   giveBack(): void;
 }
 
-const THIS_THREAD: RestingThread = {
+const THIS_THREAD: IdleThread = {
   usedMs() {
     const { user, system } = process.threadCpuUsage();
     return (user + system) / 1000;
@@ -40,22 +40,22 @@ const THIS_THREAD: RestingThread = {
 };
 
 /** For as long as the thread runs. `earlyMs`: shorter looks, before the usual ones. */
-export function giveBackAtRest(earlyMs: readonly number[], thread: RestingThread = THIS_THREAD): void {
+export function releaseMemoryWhenIdle(earlyMs: readonly number[], thread: IdleThread = THIS_THREAD): void {
   let keptBytes = 0;
   const hasGrown = (): boolean =>
     thread.heldBytes() - keptBytes > Math.max(GROWN_BYTES_MIN, keptBytes * GROWN_SHARE_MIN);
 
-  function look([earlyForMs, ...nextMs]: readonly number[]): void {
+  function check([earlyForMs, ...nextMs]: readonly number[]): void {
     const forMs = earlyForMs ?? POLL_MS;
     const beforeMs = thread.usedMs();
     setTimeout(() => {
       const rests = thread.usedMs() - beforeMs < forMs * RESTING_SHARE_MAX;
-      if (!rests || !hasGrown()) return look(nextMs);
+      if (!rests || !hasGrown()) return check(nextMs);
       thread.giveBack();
       keptBytes = thread.heldBytes();
-      if (earlyForMs === undefined) setTimeout(look, PAUSE_MS, []).unref();
-      else look([]);
+      if (earlyForMs === undefined) setTimeout(check, PAUSE_MS, []).unref();
+      else check([]);
     }, forMs).unref();
   }
-  look(earlyMs);
+  check(earlyMs);
 }

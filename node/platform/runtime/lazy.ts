@@ -10,13 +10,13 @@ export function lazy<Params extends unknown[], Result>(
   let loaded: ((...params: Params) => Result) | undefined;
   return async (...params): Promise<Awaited<Result>> => {
     loaded ??= await load().catch((cause: Error) => {
-      throw new ProgramAwayError(cause);
+      throw new ModuleUnavailableError(cause);
     });
     return await loaded(...params);
   };
 }
 
-export class ProgramAwayError extends Error {
+export class ModuleUnavailableError extends Error {
   readonly code = 'unavailable';
   constructor(cause: Error) {
     super(`a part of the program cannot be read; if that lasts, restart Sealgate (${cause.message})`, {

@@ -26,7 +26,7 @@ export function serveChild(
   calls: Calls,
   onFault: (error: Error, method: string) => void,
 ): void {
-  const answer = async ({ id, method, params }: Question): Promise<Answer> => {
+  const response = async ({ id, method, params }: Question): Promise<Answer> => {
     try {
       const call = Object.hasOwn(calls, method) ? calls[method] : undefined;
       if (!call) throw new Error('no such call');
@@ -37,10 +37,10 @@ export function serveChild(
     }
   };
   child.on('message', (message) => {
-    const question = message as Partial<Question>;
-    if (typeof question.id !== 'number' || typeof question.method !== 'string') return;
-    void answer(question as Question).then((said) => {
-      if (child.connected) child.send(said, () => {}); // Gone meanwhile: nobody waits for it.
+    const query = message as Partial<Question>;
+    if (typeof query.id !== 'number' || typeof query.method !== 'string') return;
+    void response(query as Question).then((output) => {
+      if (child.connected) child.send(output, () => {}); // Gone meanwhile: nobody waits for it.
     });
   });
 }
@@ -56,10 +56,10 @@ export function parentCalls(): ParentCalls {
   let last = 0;
   process.on('message', (message) => {
     const { id, ok, error } = message as Answer;
-    const asked = waiting.get(id);
+    const request = waiting.get(id);
     waiting.delete(id);
-    if (error === undefined) asked?.resolve(ok);
-    else asked?.reject(new ParentError(error));
+    if (error === undefined) request?.resolve(ok);
+    else request?.reject(new ParentError(error));
   });
   return {
     call: <T>(method: string, params: unknown) =>

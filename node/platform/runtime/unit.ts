@@ -26,7 +26,7 @@ export const connectToUnit = (name: string): Socket =>
   connect({ path: `${UNIT_SOCKETS}/${name}.sock`, allowHalfOpen: true });
 
 /** What a service runs next: variables and a command as for env(1), one word in each line. */
-export function writeUnitWords(path: string, words: readonly string[]): void {
+export function writeUnitVariables(path: string, words: readonly string[]): void {
   const broken = words.find((word) => word.includes('\n'));
   if (broken !== undefined) throw new Error(`a line break cannot be part of ${JSON.stringify(broken)}`);
   writeFileSync(`${path}.new`, words.map((word) => `${word}\n`).join(''));

@@ -9,7 +9,7 @@ import type { Readable } from 'node:stream';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { copyLogLine, copyLogLines, severityOf, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { openSyslog } from './syslog-link.ts';
@@ -23,7 +23,7 @@ let forwarding: { readonly of: string; readonly sender: SyslogSender | null } | 
 const problemFile = (layout: Layout): string => join(layout.root, 'syslog-problem');
 
 /** For the alarm; null: the server takes the lines. */
-export const syslogProblem = (layout: Layout): string | null => readTextIfThere(problemFile(layout));
+export const syslogProblem = (layout: Layout): string | null => readTextIfExists(problemFile(layout));
 
 /** Follows these settings from now on. True: the lines of a process that starts now have to come through `passLines`. */
 export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
@@ -56,8 +56,8 @@ export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
 /** What a process writes goes on as if the supervisor had written it. */
 export function passLines(stderr: Readable): void {
   let rest = '';
-  stderr.setEncoding('utf8').on('data', (piece: string) => {
-    const lines = (rest + piece).split('\n');
+  stderr.setEncoding('utf8').on('data', (chunk: string) => {
+    const lines = (rest + chunk).split('\n');
     rest = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX);
     for (const line of lines) if (line !== '') writeLogLine(`${line}\n`);
   });

@@ -66,8 +66,8 @@ export async function openSyslog(address: SyslogAddress, sender: Sender): Promis
   if (way === 'udp') return byDatagrams(host, port, sender);
   const socket = way === 'tls' ? await secureSocket(host, port, sender) : connect({ host, port });
   const link = overStream(socket, (message) => {
-    const octets = octetsOf(sender, message);
-    return [Buffer.from(`${octets.length} `), octets];
+    const bytes = octetsOf(sender, message);
+    return [Buffer.from(`${bytes.length} `), bytes];
   });
   socket.resume(); // A server says nothing; its end is seen only by reading.
   await inTime(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
@@ -162,16 +162,20 @@ async function byLogger(path: string, sender: Sender): Promise<SyslogLink> {
   ]);
   // It complains and goes on, so its first line ends it.
   let complaint = '';
-  child.stderr.on('data', (piece: Buffer) => {
-    complaint += piece.toString('utf8');
+  child.stderr.on('data', (chunk: Buffer) => {
+    complaint += chunk.toString('utf8');
     if (complaint.includes('\n')) child.kill();
   });
   await once(child, 'spawn');
   const ended = new Promise((resolve) => child.once('close', resolve));
-  const told = async (error: Error): Promise<never> => {
+  const explain = async (error: Error): Promise<never> => {
     child.kill('SIGKILL');
     await ended; // Its complaint may come after its pipe has broken.
     throw complaint === '' ? error : new Error(complaint.split('\n')[0]);
   };
-  return { ...link, send: (messages) => link.send(messages).catch(told), destroy: () => void child.kill() };
+  return {
+    ...link,
+    send: (messages) => link.send(messages).catch(explain),
+    destroy: () => void child.kill(),
+  };
 }

@@ -30,7 +30,7 @@ export function syslogSender(
   let problem: string | null = null;
   let running: Promise<void> | null = null;
   const rest = (ms: number): Promise<unknown> => pause(ms, null, { signal: closed.signal }).catch(() => {});
-  const tell = (now: string | null): void => {
+  const notify = (now: string | null): void => {
     const isNew = (now === null) !== (problem === null);
     problem = now;
     if (isNew) onState(now);
@@ -45,7 +45,7 @@ export function syslogSender(
     dropped -= lost;
     for (const { text } of waiting.splice(0, some.length)) waitingChars -= text.length;
     againMs = AGAIN_MS_MIN;
-    tell(null);
+    notify(null);
   }
 
   async function run(): Promise<void> {
@@ -53,7 +53,7 @@ export function syslogSender(
       await sendSome().catch(async (error: Error & { code?: string }) => {
         link?.destroy();
         link = null;
-        tell(error.message || (error.code ?? 'no connection'));
+        notify(error.message || (error.code ?? 'no connection'));
         await rest(againMs);
         againMs = Math.min(againMs * 2, AGAIN_MS_MAX);
       });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 
 const faultSchema = z.object({
   /** As RFC 8460 §4.3 names it. */
@@ -68,7 +68,7 @@ export function daysWithResults(layout: Layout): string[] {
 
 /** Empty when there is none, or when the file is damaged. */
 export function readTlsResults(layout: Layout, day: string): DayResults {
-  const text = readIfThere(tlsResultsFile(layout, day));
+  const text = readIfExists(tlsResultsFile(layout, day));
   if (text === null) return {};
   try {
     return daySchema.parse(JSON.parse(text.toString()));

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
 const atMs = z.number().nonnegative();
 
@@ -54,6 +54,6 @@ export const NO_WEBMAIL: WebmailState = { v: 1, servers: [], refusedPosts: 0 };
 
 /** A server that was just added has no row yet; nothing is known from the file of another version. */
 export function readWebmailState(layout: Pick<Layout, 'webmailState'>): WebmailState {
-  const text = readTextIfThere(layout.webmailState);
+  const text = readTextIfExists(layout.webmailState);
   return (text && stateSchema.safeParse(JSON.parse(text)).data) || NO_WEBMAIL;
 }

@@ -13,7 +13,7 @@ import {
   PAYLOAD_BYTES_MAX,
   type StoredEvent,
 } from '#consensus/event-log.ts';
-import { type KeyRing, signatureHolds } from '#consensus/signing.ts';
+import { type KeyRing, verifySignature } from '#consensus/signing.ts';
 import { concurrentWriters } from './concurrent-writers.ts';
 import { all, draft } from './scratch-log.ts';
 
@@ -72,7 +72,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
         assert.equal(event.position, position);
         assert.deepEqual(Buffer.from(event.prev), Buffer.from(prev));
         assert.deepEqual(Buffer.from(event.hash), hashOf(encodeCanonical(event)));
-        assert.equal(await signatureHolds(event, under.keys), true);
+        assert.equal(await verifySignature(event, under.keys), true);
         prev = event.hash;
       }
       const head = await log.head('quorum');

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../free-port.ts';
 import { until } from './until.ts';
 
@@ -46,7 +46,7 @@ export async function rsyslog() {
   writeFileSync(at('conf'), lines.join('\n'));
   let stop = async (): Promise<void> => {};
   const heard = (): Heard[] =>
-    [...(readTextIfThere(at('heard')) ?? '').matchAll(/^(\S+) (\S+) (\S+) (\S+) (.*)\n/gm)].map(
+    [...(readTextIfExists(at('heard')) ?? '').matchAll(/^(\S+) (\S+) (\S+) (\S+) (.*)\n/gm)].map(
       ([, priority = '', version = '', app = '', id = '', text = '']) => ({
         priority,
         version,
@@ -72,8 +72,8 @@ export async function rsyslog() {
       stop = async () => void (child.kill('SIGKILL') && (await gone));
       const listens = async (): Promise<boolean> =>
         existsSync(at('log')) &&
-        (await answers({ host: '127.0.0.1', port: tcp })) &&
-        answers({ host: '127.0.0.1', port: tls });
+        (await isListening({ host: '127.0.0.1', port: tcp })) &&
+        isListening({ host: '127.0.0.1', port: tls });
       await until(listens, WAIT_MS, () => 'rsyslog does not listen');
     },
     /** Waits for a message of the gateway with all these in its text. */

@@ -17,7 +17,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { until } from './until.ts';
 
 const STARTS_MS = 60_000;
@@ -73,7 +73,7 @@ export async function startSamba(ldif: string): Promise<Samba> {
       said += piece.toString();
     });
   await until(
-    () => answers({ host: address, port: 636 }),
+    () => isListening({ host: address, port: 636 }),
     STARTS_MS,
     () => `Samba does not answer: ${said}`,
   );

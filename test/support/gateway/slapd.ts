@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../free-port.ts';
 import { until } from './until.ts';
 
@@ -75,7 +75,7 @@ export async function startSlapd(more: readonly string[] = []): Promise<Slapd> {
     said += piece.toString();
   });
   await until(
-    () => answers({ host: '127.0.0.1', port }),
+    () => isListening({ host: '127.0.0.1', port }),
     STARTS_MS,
     () => `slapd does not answer: ${said}`,
   );

@@ -15,7 +15,7 @@ import type { SettingsOutcome, SettingsState } from '#node/admin/features/system
 import type { SetupState } from '#node/admin/features/system/setup/setup-port.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/try-out-gateway.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -179,7 +179,7 @@ describe('changing the settings of a running gateway', () => {
     const { status, said } = await sealgate(...words, '--reason', 'ticket 7');
     assert.equal(status, 0, said);
     assert.match(said, new RegExp(`- +port: ${gateway.insidePort}\n[^]*\\+ +port: ${port}\n`));
-    assert.ok(await answers({ host: '127.0.0.1', port }));
+    assert.ok(await isListening({ host: '127.0.0.1', port }));
     assert.match(readFileSync(file, 'utf8'), /hunter2/);
     const told = JSON.stringify([await admin.query('settings.state'), await admin.query('audit.events', {})]);
     assert.match(told, /"kind":"SettingsChanged","atMs":\d+,"actor":"cli","reason":"ticket 7"/);

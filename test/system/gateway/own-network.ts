@@ -11,7 +11,7 @@ import { once } from 'node:events';
 import { chmodSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';
 
@@ -107,7 +107,7 @@ export async function ownNetwork(): Promise<OwnNetwork> {
         env: { ...process.env, SEALGATE_LOG_LEVEL: 'error' },
       });
       await until(
-        () => answers({ path: socket }),
+        () => isListening({ path: socket }),
         WAIT_MS,
         () => 'the network part does not answer',
       );

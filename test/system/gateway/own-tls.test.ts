@@ -14,7 +14,7 @@ import { promisify } from 'node:util';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-port.ts';
 import { certificatePath, keyPath } from '#node/pki/tls/certificate-folder.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
@@ -90,7 +90,7 @@ it('the key server has one for HTTPS and for its directory, too', async () => {
   ] as const;
   for (const [at, starttls] of listeners) {
     await until(
-      () => answers({ host: '127.0.0.1', port: at }),
+      () => isListening({ host: '127.0.0.1', port: at }),
       SOON_MS,
       () => gateway.output(),
     );

@@ -15,7 +15,7 @@ import {
   keepStandingOrder,
   standingOrder,
 } from '#node/admin/features/system/server-certificates/standing-order.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -110,7 +110,7 @@ describe('the certificate of a page', () => {
   });
 
   it('comes by ACME once the authority reaches the gateway, and is renewed without a restart', async () => {
-    await when(() => answers({ host: '127.0.0.1', port: ports.acme }));
+    await when(() => isListening({ host: '127.0.0.1', port: ports.acme }));
     const wish = [
       '--directory',
       `https://127.0.0.1:${ports.acme}/dir`,
@@ -132,7 +132,7 @@ describe('the certificate of a page', () => {
     const order = standingOrder(gateway.layout, 'portal')!;
     assert.equal(first.checkHost('localhost'), 'localhost');
     assert.ok(order.dueAtMs > Date.now() && order.dueAtMs < first.validToDate.getTime());
-    assert.ok(!(await answers({ host: '127.0.0.1', port: ports.challenge })), 'the port is closed again');
+    assert.ok(!(await isListening({ host: '127.0.0.1', port: ports.challenge })), 'the port is closed again');
 
     const holder = (): string => readFileSync(join(gateway.layout.owners, 'portal.json'), 'utf8');
     const process = holder();

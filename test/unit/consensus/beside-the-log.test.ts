@@ -9,7 +9,7 @@ import { encodeCanonical, hashOf, recordOf } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
 import { eventKey, idKey } from '#consensus/level-keys.ts';
-import { type SignedHead, signedHeadHolds } from '#consensus/signed-head.ts';
+import { type SignedHead, verifySignedHead } from '#consensus/signed-head.ts';
 import { signerOf } from '#consensus/signing.ts';
 import {
   all,
@@ -53,7 +53,7 @@ describe('signed checkpoints', () => {
       const [checkpoint] = await checkpointsOf(log, 1);
       assert.equal(checkpoint!.position, 2n);
       assert.equal(checkpoint!.atMs, clock.nowMs());
-      assert.equal(signedHeadHolds(checkpoint!, testKeys), true);
+      assert.equal(verifySignedHead(checkpoint!, testKeys), true);
       clock.advance(600_000);
       await turns();
       assert.equal((await log.checkpoints.list(1n, 10)).length, 1);
@@ -94,7 +94,7 @@ describe('signed checkpoints', () => {
   it('cannot pass for something else: not for another log, place, time or purpose', () =>
     withLog(async (log) => {
       const signed = log.signExport();
-      assert.equal(signedHeadHolds(signed, testKeys), true);
+      assert.equal(verifySignedHead(signed, testKeys), true);
       const changes: Partial<SignedHead>[] = [
         { purpose: 'checkpoint' },
         { clusterId: 'another' },
@@ -104,7 +104,7 @@ describe('signed checkpoints', () => {
         { node: 'another' },
         { hash: Buffer.alloc(32, 1) },
       ];
-      for (const change of changes) assert.equal(signedHeadHolds({ ...signed, ...change }, testKeys), false);
+      for (const change of changes) assert.equal(verifySignedHead({ ...signed, ...change }, testKeys), false);
     }));
 });
 

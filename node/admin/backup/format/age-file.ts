@@ -35,15 +35,15 @@ export const agePrivateKeysIn = (text: string): string[] =>
 /** `fill` writes the content; each `write` waits while the reader is behind. What `fill` throws is thrown to the reader. */
 export async function* sealed(
   publicKeys: readonly string[],
-  fill: (write: (octets: Uint8Array) => Promise<void>) => Promise<void>,
+  fill: (write: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
 ): AsyncGenerator<Uint8Array> {
   const encrypter = new (await age()).Encrypter();
   for (const key of publicKeys) encrypter.addRecipient(key);
   // Sealed mails do not shrink at all, and traces do at the lowest level.
   const gzip = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: PIECE_BYTES });
   const encrypted = await encrypter.encrypt(ReadableStream.from<Uint8Array>(gzip));
-  const write = (octets: Uint8Array): Promise<void> =>
-    new Promise((resolve, reject) => gzip.write(octets, (error) => (error ? reject(error) : resolve())));
+  const write = (bytes: Uint8Array): Promise<void> =>
+    new Promise((resolve, reject) => gzip.write(bytes, (error) => (error ? reject(error) : resolve())));
   fill(write).then(
     () => gzip.end(),
     (error: Error) => gzip.destroy(error),
@@ -66,12 +66,12 @@ export async function* opened(
   let sourceError: unknown = null;
   async function* watched(): AsyncGenerator<Uint8Array> {
     try {
-      for await (const piece of source) {
-        const expected = MAGIC.subarray(readBytes, readBytes + piece.length);
-        if (!expected.equals(piece.subarray(0, expected.length)))
+      for await (const chunk of source) {
+        const expected = MAGIC.subarray(readBytes, readBytes + chunk.length);
+        if (!expected.equals(chunk.subarray(0, expected.length)))
           throw new BackupError('This is not a backup of Sealgate: it is not encrypted with age.');
-        readBytes += piece.length;
-        yield piece;
+        readBytes += chunk.length;
+        yield chunk;
       }
     } catch (error) {
       sourceError = error;

@@ -58,13 +58,13 @@ export function signedManifest(manifest: Manifest, signer: Signer): Buffer {
 }
 
 /** `digest`: of what was read before it. */
-export function checkedManifest(octets: Buffer, digest: string): Manifest {
-  const signed = signedSchema.safeParse(jsonOf(octets.toString('utf8')));
+export function checkedManifest(bytes: Buffer, digest: string): Manifest {
+  const signed = signedSchema.safeParse(jsonOf(bytes.toString('utf8')));
   if (!signed.success) throw damagedBackup('its manifest cannot be read');
-  const told = jsonOf(signed.data.manifest) as { format?: number } | null;
-  if ((told?.format ?? 0) > BACKUP_FORMAT)
+  const json = jsonOf(signed.data.manifest) as { format?: number } | null;
+  if ((json?.format ?? 0) > BACKUP_FORMAT)
     throw new BackupError('A newer version of Sealgate made this backup. Install that version first.');
-  const { data: manifest } = manifestSchema.safeParse(told);
+  const { data: manifest } = manifestSchema.safeParse(json);
   if (!manifest) throw damagedBackup('its manifest cannot be read');
   const key = ed25519PublicKey(Buffer.from(manifest.publicKey, 'base64url'));
   const signature = Buffer.from(signed.data.signature, 'base64url');

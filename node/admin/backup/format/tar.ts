@@ -53,7 +53,7 @@ function blockOf({ name, sizeBytes, changedAtMs }: TarEntry, type: string): Buff
   block.write(type, 156);
   block.write('ustar\x0000', 257);
   block.fill(' ', 148, 156);
-  const sum = block.reduce((all, octet) => all + octet, 0);
+  const sum = block.reduce((all, byte) => all + byte, 0);
   block.write(`${sum.toString(8).padStart(6, '0')}\0`, 148);
   return block;
 }
@@ -75,7 +75,7 @@ export class TarReader {
   /** Null at the end, when the source has ended, too. The content of the entry before must have been read. */
   async next(): Promise<TarEntry | null> {
     const block = await this.whole(BLOCK_BYTES);
-    if (block.every((octet) => octet === 0)) {
+    if (block.every((byte) => byte === 0)) {
       while (!(await this.#source.next()).done);
       return null;
     }
@@ -108,11 +108,11 @@ export class TarReader {
         if (next.done) throw damagedBackup('it ends too early');
         this.#rest = next.value;
       }
-      const piece = this.#rest.subarray(0, left);
-      this.#rest = this.#rest.subarray(piece.length);
-      left -= piece.length;
-      this.#hash.update(piece);
-      yield piece;
+      const chunk = this.#rest.subarray(0, left);
+      this.#rest = this.#rest.subarray(chunk.length);
+      left -= chunk.length;
+      this.#hash.update(chunk);
+      yield chunk;
     }
   }
 }

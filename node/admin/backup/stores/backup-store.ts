@@ -20,8 +20,8 @@ export interface BackupStore {
 
 export function backupsAmong(files: readonly { name: string; sizeBytes: number }[]): StoredBackup[] {
   const backups = files.flatMap((file) => {
-    const told = readBackupName(file.name);
-    return told ? [{ ...file, ...told }] : [];
+    const parsed = readBackupName(file.name);
+    return parsed ? [{ ...file, ...parsed }] : [];
   });
   return backups.sort((a, b) => b.madeAtMs - a.madeAtMs);
 }

@@ -25,7 +25,7 @@ const NEVER = allowedRanges([
   ...['fd00:ec2::254', 'fd20:ce::254', '100.100.100.200', '192.0.0.192', '168.63.129.16'],
 ]);
 
-export interface S3Way extends HttpSettings {
+export interface S3Connection extends HttpSettings {
   /** Ranges of the own network in which the store may be, as `fetch.allowPrivate` has them. */
   readonly allowPrivate: readonly string[];
   /** PEM; whom its certificate must be from, instead of the built-in authorities. */
@@ -49,7 +49,7 @@ export function mayBeStore(address: string, allowPrivate: readonly string[]): bo
 
 /** No redirect is followed: the signature holds for one host and path. */
 function sendToStore(
-  { allowPrivate, trust, proxy, tlsCaFile }: S3Way,
+  { allowPrivate, trust, proxy, tlsCaFile }: S3Connection,
   request: SignedRequest,
 ): Promise<IncomingMessage> {
   return sendHttp(
@@ -77,7 +77,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   RequestTimeTooSkewed: 'Set the clock of this machine.',
 };
 
-export interface S3Access extends S3Way {
+export interface S3Access extends S3Connection {
   /** `https://host/bucket/prefix` */
   readonly url: string;
   readonly region: string;
@@ -113,9 +113,9 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
     put: (name, content) => upload(ask, name, partsOf(content)),
     async *get(name) {
       // No time limit for the whole; a connection ends after five minutes of silence.
-      const answer = await ask({ method: 'GET', name, signal: stop });
+      const response = await ask({ method: 'GET', name, signal: stop });
       try {
-        yield* answer;
+        yield* response;
       } catch (error) {
         throw unreachable(error);
       }
@@ -156,11 +156,13 @@ function asking(access: S3Access, stop: AbortSignal): Ask {
         ...{ method, url: address.href, headers: { 'x-amz-content-sha256': digest } },
       }).sign();
       const request = { url, method, headers: Object.fromEntries(headers), body, signal };
-      const answer = await sendToStore(access, request).catch((error) => Promise.reject(unreachable(error)));
-      const { statusCode: status = 0 } = answer;
-      if (status >= 200 && status < 300) return answer;
-      const xml = await textOf(answer);
-      const askedMs = (parseRetryAfter(answer.headers['retry-after'], Date.now()) ?? 0) - Date.now();
+      const response = await sendToStore(access, request).catch((error) =>
+        Promise.reject(unreachable(error)),
+      );
+      const { statusCode: status = 0 } = response;
+      if (status >= 200 && status < 300) return response;
+      const xml = await textOf(response);
+      const askedMs = (parseRetryAfter(response.headers['retry-after'], Date.now()) ?? 0) - Date.now();
       if (retry === RETRIES || (status < 500 && status !== 429) || askedMs > RETRY_AFTER_MS_MAX)
         throw refusal(status, xml);
       await wait(Math.max(askedMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
@@ -186,9 +188,9 @@ async function upload(
     const listed: string[] = [];
     while (body.length > 0) {
       const partNumber = String(listed.length + 1);
-      const answer = await ask({ method: 'PUT', name, query: { partNumber, uploadId }, body });
-      await textOf(answer);
-      listed.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${answer.headers.etag}</ETag></Part>`);
+      const response = await ask({ method: 'PUT', name, query: { partNumber, uploadId }, body });
+      await textOf(response);
+      listed.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${response.headers.etag}</ETag></Part>`);
       body = (await parts.next()).value ?? Buffer.alloc(0);
     }
     const all = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
@@ -206,9 +208,9 @@ async function upload(
 async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer<ArrayBuffer>, undefined> {
   const part = Buffer.alloc(PART_BYTES);
   let filled = 0;
-  for await (const piece of content) {
-    for (let at = 0; at < piece.length; ) {
-      const taken = piece.subarray(at, at + PART_BYTES - filled);
+  for await (const chunk of content) {
+    for (let at = 0; at < chunk.length; ) {
+      const taken = chunk.subarray(at, at + PART_BYTES - filled);
       part.set(taken, filled);
       filled += taken.length;
       at += taken.length;
@@ -220,20 +222,20 @@ async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
   yield part.subarray(0, filled);
 }
 
-async function textOf(answer: IncomingMessage): Promise<string> {
-  const pieces: Uint8Array[] = [];
+async function textOf(response: IncomingMessage): Promise<string> {
+  const chunks: Uint8Array[] = [];
   let bytes = 0;
   try {
-    for await (const piece of answer as AsyncIterable<Buffer>) {
-      bytes += piece.length;
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
       if (bytes > ANSWER_BYTES_MAX) break;
-      pieces.push(piece);
+      chunks.push(chunk);
     }
   } catch (error) {
     throw unreachable(error);
   }
   if (bytes > ANSWER_BYTES_MAX) throw notS3();
-  return Buffer.concat(pieces).toString('utf8');
+  return Buffer.concat(chunks).toString('utf8');
 }
 
 const tagIn = (xml: string, tag: string): string =>

@@ -35,7 +35,7 @@ export async function makeAuthority(
   authority: NodeAuthorityName,
   { clusterId, series, atMs }: { clusterId: string; series: number; atMs: number },
 ): Promise<NodeAuthority> {
-  const made = await issueNodeAuthority(
+  const created = await issueNodeAuthority(
     {
       commonName: `${authority} ${series} ${clusterId}`,
       publicKey: await keys.nodeAuthorityKey({ authority, series }),
@@ -44,7 +44,7 @@ export async function makeAuthority(
     },
     signerOf(keys, authority, series),
   );
-  return { series, certificate: toBase64Url(made.der) };
+  return { series, certificate: toBase64Url(created.der) };
 }
 
 export async function makeAuthorities(
@@ -93,7 +93,7 @@ export async function issueCertificates(
     if (!publicKey) continue;
     const { authority, commonName, usages } = PROFILES[name];
     const { series, certificate } = authorities[authority];
-    const made = await issueNodeCertificate(
+    const created = await issueNodeCertificate(
       {
         issuer: readCertificate(Buffer.from(fromBase64Url(certificate))),
         commonName: commonName(member.node),
@@ -106,7 +106,7 @@ export async function issueCertificates(
       },
       signerOf(keys, authority, series),
     );
-    issued[name] = made.der;
+    issued[name] = created.der;
   }
   return issued;
 }

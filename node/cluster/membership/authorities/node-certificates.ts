@@ -17,7 +17,7 @@ import type { PeerTls } from '#node/cluster/peer/link/peer-server.ts';
 import { issuerAmong } from '#node/cluster/peer/link/trusted-authorities.ts';
 import type { NodeAuthorityName } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const AUTHORITIES: readonly NodeAuthorityName[] = ['gateway', 'peer', 'client'];
@@ -34,7 +34,7 @@ export function ensureNodeKeys(folder: string, names: readonly NodeCertificate[]
   const keys: ByCertificate = {};
   for (const name of names) {
     const path = keyFile(folder, name);
-    let pem = readTextIfThere(path);
+    let pem = readTextIfExists(path);
     if (pem === null) {
       const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
       pem = privateKey.export({ format: 'pem', type: 'pkcs8' }) as string;
@@ -63,7 +63,7 @@ export function writeAuthorities(
     const trusted = trustedOf(name, authorities, also);
     const text = trusted.map(({ certificate }) => pemOf(fromBase64Url(certificate))).join('');
     const path = authorityFile(folder, name);
-    if (readTextIfThere(path) === text) continue;
+    if (readTextIfExists(path) === text) continue;
     writeDurable(path, text);
     changed = true;
   }
@@ -71,9 +71,9 @@ export function writeAuthorities(
 }
 
 /** When the first of them ends, milliseconds; null when one is missing. */
-export function certificatesEndMs(folder: string, names: readonly NodeCertificate[]): number | null {
+export function certificatesExpireAtMs(folder: string, names: readonly NodeCertificate[]): number | null {
   const ends = names.map((name) => {
-    const pem = readTextIfThere(certificateFile(folder, name));
+    const pem = readTextIfExists(certificateFile(folder, name));
     return pem === null ? null : new X509Certificate(pem).validToDate.getTime();
   });
   return ends.some((end) => end === null) ? null : Math.min(...(ends as number[]));
@@ -101,7 +101,7 @@ export function etcdTls({ cluster }: Pick<Layout, 'cluster'>, as: 'etcd-client' 
 }
 
 function needed(path: string): string {
-  const text = readTextIfThere(path);
+  const text = readTextIfExists(path);
   if (text === null) throw new Error(`${path} is missing; restore it from a backup of this gateway`);
   return text;
 }

@@ -11,12 +11,12 @@ import { NODE_CERTIFICATES, type NodeCertificate } from '#node/cluster/membershi
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { keepFormer } from './former-certificates.ts';
 import { type AuthorityKeys, authorityOf, issueCertificates } from './issue-certificates.ts';
 import {
   certificateFile,
-  certificatesEndMs,
+  certificatesExpireAtMs,
   ensureNodeKeys,
   writeAuthorities,
   writeCertificates,
@@ -38,7 +38,7 @@ export async function renewOwnCertificates(
 ): Promise<boolean> {
   const { cluster } = layout;
   const names = NODE_CERTIFICATES.filter((name) => name !== 'etcd-root' || self.role === 'voter');
-  const endMs = certificatesEndMs(cluster, names);
+  const endMs = certificatesExpireAtMs(cluster, names);
   const atMs = Date.now();
   const lasts = endMs !== null && endMs - atMs > RENEW_BEFORE_MS;
   const trustsOthers = writeAuthorities(cluster, authorities, alsoTrusted({ renewal }));
@@ -58,7 +58,7 @@ function areIssuedBy(
 ): boolean {
   return names.every((name) => {
     const issuer = new X509Certificate(fromBase64Url(authorities[authorityOf(name)].certificate));
-    const certificate = new X509Certificate(readTextIfThere(certificateFile(folder, name)) ?? '');
+    const certificate = new X509Certificate(readTextIfExists(certificateFile(folder, name)) ?? '');
     return certificate.verify(issuer.publicKey);
   });
 }

@@ -11,10 +11,10 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { externalQuorum, externalSettings } from './external-etcd.ts';
 import { endpointOf } from './local-etcd.ts';
 
-export const enginePrefix = (clusterId: string): string => `/sealgate/${clusterId}/`;
+export const etcdPrefix = (clusterId: string): string => `/sealgate/${clusterId}/`;
 
 /** `host:port` of the members, this gateway's own first. */
-export function engineEndpoints({ members, node }: Pick<ClusterFile, 'members' | 'node'>): string[] {
+export function etcdEndpoints({ members, node }: Pick<ClusterFile, 'members' | 'node'>): string[] {
   const voting = members.filter(votes);
   const own = voting.filter((member) => member.node === node);
   return [...new Set([...own, ...voting].map(({ etcdClient }) => endpointOf(etcdClient)))];
@@ -34,7 +34,7 @@ export function quorumAccess(
   return new EtcdQuorum({
     endpoints,
     credentials: credentialsOf(layout, as),
-    prefix: enginePrefix(clusterId),
+    prefix: etcdPrefix(clusterId),
   });
 }
 

@@ -3,12 +3,12 @@
  * say they cannot be used, as of a folder that was copied, restored or torn.
  */
 import type { Log } from '#node/platform/runtime/log.ts';
-import { brokenData, lastWords } from './etcd-process.ts';
+import { brokenData, lastLogLines } from './etcd-process.ts';
 
 const STAYS_MS = 10_000; // One that panics over its data does so within moments of its start.
 const BROKEN_ENDS = 2; // What was torn once may be mended by etcd's own start.
 
-export class EngineHealth {
+export class EtcdHealth {
   readonly #log: Log;
   #wasStarted = false;
   #startedMs = 0;
@@ -41,7 +41,7 @@ export class EngineHealth {
   ended(folder: string): void {
     const broken = this.#wasStarted ? brokenData(folder) : null;
     this.#brokenEnds = broken === null ? 0 : this.#brokenEnds + 1;
-    const words = this.#wasStarted ? (broken ?? lastWords(folder)) : '';
+    const words = this.#wasStarted ? (broken ?? lastLogLines(folder)) : '';
     if (words !== '' && words !== this.#fault) this.#log.warn({ etcd: words }, 'etcd has ended');
     this.#fault = words;
   }

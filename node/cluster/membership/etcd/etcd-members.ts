@@ -18,7 +18,7 @@ import { endpointOf } from './local-etcd.ts';
 
 const STALLED_MS = 300_000; // As k3s does; a log tail of a quarter of the quota is copied in less.
 
-export interface EngineMembersPorts {
+export interface EtcdMembersPorts {
   readonly log: Log;
   /** Ends the lease of a gateway that is no member any more: it may go on to keep it alive. */
   endLease(node: string): Promise<void>;
@@ -29,15 +29,15 @@ interface Wanted {
   readonly removed: readonly string[];
 }
 
-export class EngineMembers {
-  readonly #ports: EngineMembersPorts;
+export class EtcdMembers {
+  readonly #ports: EtcdMembersPorts;
   readonly #dismissed = new Set<string>();
   readonly #administrators = new Set<string>();
   /** By peer address: since when it is a learner here. */
   readonly #learners = new Map<string, number>();
   #step = '';
 
-  constructor(ports: EngineMembersPorts) {
+  constructor(ports: EtcdMembersPorts) {
     this.#ports = ports;
   }
 

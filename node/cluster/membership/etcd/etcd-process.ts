@@ -22,7 +22,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-import { connectToUnit, isPackaged, writeUnitWords } from '#node/platform/runtime/unit.ts';
+import { connectToUnit, isPackaged, writeUnitVariables } from '#node/platform/runtime/unit.ts';
 
 const UNIT_START_MS = 20_000;
 const PID_FILE = 'etcd.pid';
@@ -89,7 +89,7 @@ const AS_UNIT = `cd "$0" && echo "$$ $(cut -d ' ' -f 22 /proc/$$/stat)" >${PID_F
 
 async function startUnit({ folder, binary, line, environment }: EtcdCommand): Promise<number> {
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
-  writeUnitWords(join(dirname(folder), 'etcd.words'), [
+  writeUnitVariables(join(dirname(folder), 'etcd.words'), [
     ...variables,
     'sh',
     '-c',
@@ -118,7 +118,7 @@ export function runningEtcd(folder: string): number | null {
 }
 
 /** What it wrote last, without the time; empty when it wrote nothing. */
-export function lastWords(folder: string): string {
+export function lastLogLines(folder: string): string {
   const last = read(join(folder, LOG_FILE)).trimEnd().split('\n').at(-1) ?? '';
   try {
     const { msg, error } = JSON.parse(last) as { msg?: string; error?: string };

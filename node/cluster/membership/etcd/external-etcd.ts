@@ -98,11 +98,11 @@ export async function isLogOf(
 
 async function examined(
   settings: ExternalSettings,
-  look: (keys: KeyValueQuorum) => Promise<void>,
+  check: (keys: KeyValueQuorum) => Promise<void>,
 ): Promise<void> {
   const keys = access(settings, settings.prefix);
   try {
-    await look(keys);
+    await check(keys);
     await mayWrite(keys);
   } catch (error) {
     if (error instanceof QuorumError || error instanceof EtcdRefusal) throw unusable(settings, error);
@@ -124,8 +124,8 @@ async function ownerOf(keys: KeyValueQuorum, folder: string): Promise<string | n
   return (meta && decodeMeta(meta.value)?.clusterId) ?? null;
 }
 
-function refused(settings: ExternalSettings, why: string): ClusterError {
-  return new ClusterError('refused', `${whereOf(settings)}: ${why}`);
+function refused(settings: ExternalSettings, reason: string): ClusterError {
+  return new ClusterError('refused', `${whereOf(settings)}: ${reason}`);
 }
 
 function foreignKeys(settings: ExternalSettings, keys: readonly string[]): ClusterError {

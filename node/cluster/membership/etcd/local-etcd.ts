@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type MemberAddress, startEnvironment, startLine } from '#consensus/etcd/command-line.ts';
+import { commandLine, type MemberAddress, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
@@ -19,48 +19,48 @@ import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { type EtcdProcess, ensureEtcd, runningEtcd } from './etcd-process.ts';
-import { engineProgram } from './etcd-program.ts';
+import { etcdProgram } from './etcd-program.ts';
 
 const READY_MS = 30_000; // It replays its log; a member that had died under load needs seconds.
 const ASK_EVERY_MS = 100;
 
-export interface EnginePlace {
+export interface EtcdLocation {
   readonly settings: Settings;
   readonly layout: Layout;
 }
 
-export const engineFolder = ({ etcd }: Pick<Layout, 'etcd'>, generation: number): string =>
+export const etcdFolder = ({ etcd }: Pick<Layout, 'etcd'>, generation: number): string =>
   join(etcd, `gen${generation}`);
 
 /**
  * True when a member of this generation has run here before: its own data say who the others are. They are there from its
  * first write-ahead log on; a first start that found none of the others leaves an empty database and knows nothing.
  */
-export function engineHasData(layout: Layout, generation: number): boolean {
-  const log = join(engineFolder(layout, generation), 'data', 'member', 'wal');
+export function etcdHasData(layout: Layout, generation: number): boolean {
+  const log = join(etcdFolder(layout, generation), 'data', 'member', 'wal');
   return existsSync(log) && readdirSync(log).some((name) => name.endsWith('.wal'));
 }
 
 /** etcd reads the CAs that it trusts when it starts, and never again: which ones those were. */
 const trustFile = (layout: Layout, generation: number): string =>
-  join(engineFolder(layout, generation), 'trusted-cas.sha256');
+  join(etcdFolder(layout, generation), 'trusted-cas.sha256');
 
 function trustNow({ cluster }: Layout): string {
   const sum = createHash('sha256');
   for (const name of ['client', 'peer'] as const)
-    sum.update(readTextIfThere(authorityFile(cluster, name)) ?? '');
+    sum.update(readTextIfExists(authorityFile(cluster, name)) ?? '');
   return sum.digest('hex');
 }
 
 /** Whether the member that runs was started with the CAs that are trusted now. */
-export function engineTrustsAsNow(layout: Layout, generation: number): boolean {
-  return readTextIfThere(trustFile(layout, generation)) === trustNow(layout);
+export function etcdTrustIsCurrent(layout: Layout, generation: number): boolean {
+  return readTextIfExists(trustFile(layout, generation)) === trustNow(layout);
 }
 
-export interface EngineStart {
+export interface EtcdStart {
   /** `new`: the first member of a generation; `existing`: added as a learner before. */
   readonly state: 'new' | 'existing';
   /** All members with this one. */
@@ -68,18 +68,18 @@ export interface EngineStart {
 }
 
 /** Rejects with ClusterError when the program is missing, too old, or cannot be started. */
-export async function startOwnEngine(
-  { settings, layout }: EnginePlace,
+export async function startLocalEtcd(
+  { settings, layout }: EtcdLocation,
   { clusterId, generation, node }: Pick<ClusterFile, 'clusterId' | 'generation' | 'node'>,
-  { state, members }: EngineStart,
+  { state, members }: EtcdStart,
 ): Promise<EtcdProcess> {
   const { etcd } = settings.cluster;
-  const { version } = await engineProgram(etcd.binary);
-  const folder = engineFolder(layout, generation);
+  const { version } = await etcdProgram(etcd.binary);
+  const folder = etcdFolder(layout, generation);
   const { etcdClient, etcdPeer } = ownAddresses(settings);
   const listen = (port: number): string => `https://${bracketed(etcd.address)}:${port}`;
   const { cluster } = layout;
-  const line = startLine(version, {
+  const line = commandLine(version, {
     self: { name: node, peerUrl: etcdPeer },
     members,
     state,
@@ -113,7 +113,7 @@ export async function startOwnEngine(
 }
 
 /** Resolves when the member at `host:port` answers and knows a leader. Rejects with `engine-failed`. */
-export async function engineReady(
+export async function etcdReady(
   administration: Pick<EtcdAdministration, 'status'>,
   address: string,
   folder: string,

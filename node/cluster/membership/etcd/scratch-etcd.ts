@@ -10,7 +10,7 @@ import { constants } from 'node:fs';
 import { appendFile, cp, mkdir, readdir, readFile, rm, stat, statfs, truncate } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { startEnvironment, startLine } from '#consensus/etcd/command-line.ts';
+import { commandLine, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { commitOfAll } from '#consensus/etcd/write-ahead-log.ts';
 import type { NodeAuthorities } from '#domain/cluster/authority-renewal.ts';
@@ -30,16 +30,16 @@ import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { administrationAccess, quorumAccess } from './etcd-access.ts';
-import { ensureEtcd, lastWords, stopEtcd } from './etcd-process.ts';
-import { engineProgram } from './etcd-program.ts';
-import { type EnginePlace, engineReady } from './local-etcd.ts';
+import { ensureEtcd, lastLogLines, stopEtcd } from './etcd-process.ts';
+import { etcdProgram } from './etcd-program.ts';
+import { type EtcdLocation, etcdReady } from './local-etcd.ts';
 
 const HOST = '127.0.0.1';
 const FOLDER = 'scratch';
 const STOP_MS = 2000; // Nothing of it is kept.
 const FREE_BYTES = 512 * 1024 * 1024; // Left beside the copy: mail goes on meanwhile.
 
-export interface ScratchPorts extends EnginePlace {
+export interface ScratchPorts extends EtcdLocation {
   readonly keys: AuthorityKeys;
   /** Of the new generation: no member of the old one trusts them. */
   readonly authorities: NodeAuthorities;
@@ -109,8 +109,8 @@ async function readAt<T>(
   const administration = administrationAccess(access, [endpoint]);
   const quorum = quorumAccess(access, file, [endpoint], 'etcd-root');
   try {
-    await engineReady(administration, endpoint, folder).catch((error: Error) => {
-      throw new Error(`${error.message}: ${lastWords(folder)}`);
+    await etcdReady(administration, endpoint, folder).catch((error: Error) => {
+      throw new Error(`${error.message}: ${lastLogLines(folder)}`);
     });
     return await use(quorum);
   } finally {
@@ -129,8 +129,8 @@ async function startAlone(ports: ScratchPorts, folder: string): Promise<string> 
   writeAuthorities(folder, authorities);
   const [client, peer] = await Promise.all([freeAddress(), freeAddress()]);
   const self = { name: file.node, peerUrl: `https://${peer}` };
-  const { version } = await engineProgram(binary);
-  const line = startLine(version, {
+  const { version } = await etcdProgram(binary);
+  const line = commandLine(version, {
     ...{ self, members: [self], state: 'existing', token: 'scratch', dataFolder: join(folder, 'data') },
     ...{ listenPeer: self.peerUrl, listenClient: `https://${client}`, clientUrl: `https://${client}` },
     files: {

@@ -5,14 +5,14 @@
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { engineFolder } from './local-etcd.ts';
+import { etcdFolder } from './local-etcd.ts';
 
 const KEPT = 5; // As k3s keeps them.
 const PREFIX = 'left-';
 
 /** Where they are now; null when there were none. */
-export function setEngineAside(layout: Layout, generation: number): string | null {
-  const folder = engineFolder(layout, generation);
+export function setEtcdAside(layout: Layout, generation: number): string | null {
+  const folder = etcdFolder(layout, generation);
   if (!existsSync(folder)) return null;
   const aside = join(layout.etcd, `${PREFIX}gen${generation}-${Date.now()}`);
   renameSync(folder, aside);
@@ -21,7 +21,7 @@ export function setEngineAside(layout: Layout, generation: number): string | nul
 }
 
 /** The newest that were set aside of a generation; null when there are none. */
-export function engineSetAside({ etcd }: Pick<Layout, 'etcd'>, generation: number): string | null {
+export function etcdSetAside({ etcd }: Pick<Layout, 'etcd'>, generation: number): string | null {
   const names = existsSync(etcd) ? readdirSync(etcd) : [];
   const ours = names.filter((name) => name.startsWith(`${PREFIX}gen${generation}-`));
   const [newest] = ours.sort((a, b) => timeOf(b) - timeOf(a));

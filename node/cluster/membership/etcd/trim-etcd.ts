@@ -45,7 +45,7 @@ export function trimRules(
 }
 
 /** `own`: address of this voter's member. Rejects with QuorumError or EtcdRefusal when it could not be done now. */
-export async function trimEngine(
+export async function trimEtcd(
   ports: TrimPorts,
   administration: EtcdAdministration,
   members: readonly ClusterMemberState[],

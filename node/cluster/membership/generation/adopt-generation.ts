@@ -16,8 +16,8 @@ import {
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { type ClusterFile, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { engineFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { setEngineAside } from '#node/cluster/membership/etcd/set-aside.ts';
+import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import { fromText, joinAnswerSchema, toText } from '#node/cluster/membership/join-protocol.ts';
 import { READMITTED, type ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -52,14 +52,14 @@ export async function adoptGeneration(
   const body = Buffer.from(JSON.stringify(request));
   for (const node of known) {
     const sent = { method: 'POST', path: '/generation', body, timeoutMs: ASK_MS };
-    const answer = await client.request(node, sent).catch(() => null);
-    if (answer?.status === REFUSED_STATUS) return 'removed';
-    if (answer?.status !== 200) continue;
-    const { answer: told, onChain } = answerSchema.parse(JSON.parse(answer.body.toString('utf8')));
-    await stopEtcd(engineFolder(layout, file.generation), STOP_MS);
-    setEngineAside(layout, file.generation);
-    writeCertificates(layout.cluster, fromText(told.certificates));
-    writeAuthorities(layout.cluster, told.authorities, told.alsoTrusted);
+    const response = await client.request(node, sent).catch(() => null);
+    if (response?.status === REFUSED_STATUS) return 'removed';
+    if (response?.status !== 200) continue;
+    const { answer: admission, onChain } = answerSchema.parse(JSON.parse(response.body.toString('utf8')));
+    await stopEtcd(etcdFolder(layout, file.generation), STOP_MS);
+    setEtcdAside(layout, file.generation);
+    writeCertificates(layout.cluster, fromText(admission.certificates));
+    writeAuthorities(layout.cluster, admission.authorities, admission.alsoTrusted);
     const aside = onChain
       ? null
       : {
@@ -67,7 +67,7 @@ export async function adoptGeneration(
           node: file.node,
           generation: file.generation,
         };
-    const { members } = told;
+    const { members } = admission;
     const next: ClusterFile = { ...file, generation, members, aside, recovering: null, pending: null };
     writeClusterFile(layout, next);
     return next;
@@ -78,13 +78,13 @@ export async function adoptGeneration(
 /** Moves the old history out of the way, once: what the file names is not there yet, or already. */
 export function moveLogAside({ ledger }: Layout, { aside }: ClusterFile): void {
   if (!aside || existsSync(aside.folder)) return;
-  const made = `${aside.folder}.part`;
-  mkdirSync(made, { recursive: true, mode: FOLDER_MODE });
+  const created = `${aside.folder}.part`;
+  mkdirSync(created, { recursive: true, mode: FOLDER_MODE });
   for (const name of ['log', 'head', 'open', 'snapshots']) {
     const path = join(ledger, name);
-    if (existsSync(path)) renameSync(path, join(made, name));
+    if (existsSync(path)) renameSync(path, join(created, name));
   }
-  renameSync(made, aside.folder);
+  renameSync(created, aside.folder);
   syncFolder(join(aside.folder, '..'));
   syncFolder(ledger);
 }

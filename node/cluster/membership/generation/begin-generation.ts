@@ -6,14 +6,14 @@
  *
  * The last step is the file; before it, the old generation stands as it was, and the steps are done again at the next
  * start. No member that serves is ever started on the old data, nor with `--force-new-cluster`: that loses what was
- * acknowledged. What they hold is read (scratch-engine.ts) and judged as every event is.
+ * acknowledged. What they hold is read (scratch-etcd.ts) and judged as every event is.
  */
 
 import { admitGateway, enableAccess } from '#consensus/etcd/gateway-access.ts';
 import { checkedEvent } from '#consensus/event-codec.ts';
 import type { Head } from '#consensus/event-log.ts';
 import { formLog } from '#consensus/replicated/form-log.ts';
-import { signatureHolds } from '#consensus/signing.ts';
+import { verifySignature } from '#consensus/signing.ts';
 import {
   alsoTrusted,
   type NodeAuthorities,
@@ -36,35 +36,31 @@ import {
   knownMemberOf,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import {
-  administrationAccess,
-  enginePrefix,
-  quorumAccess,
-} from '#node/cluster/membership/etcd/etcd-access.ts';
+import { administrationAccess, etcdPrefix, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { engineProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
 import { externalQuorum, externalSettings } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
-  type EnginePlace,
+  type EtcdLocation,
   endpointOf,
-  engineFolder,
-  engineReady,
-  startOwnEngine,
+  etcdFolder,
+  etcdReady,
+  startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
-import { engineSetAside, setEngineAside } from '#node/cluster/membership/etcd/set-aside.ts';
+import { etcdSetAside, setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type GatherPorts, gatherFromEngine, gatherFromGateways } from './gather-survivors.ts';
+import { type GatherPorts, gatherFromEtcd, gatherFromGateways } from './gather-survivors.ts';
 import { carrySpools } from './known-spools.ts';
 import { segmentsFrom } from './log-segments.ts';
 import { generationOf } from './newer-generation.ts';
 
 const STOP_MS = 2000; // It has no quorum and nobody to hand over to; what it has taken is synced.
 
-export interface GenerationPorts extends EnginePlace, GatherPorts {
+export interface GenerationPorts extends EtcdLocation, GatherPorts {
   readonly log: Log;
   readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
   readonly client: Pick<PeerClient, 'request'>;
@@ -79,26 +75,26 @@ export interface GenerationPorts extends EnginePlace, GatherPorts {
  * a step could not be done.
  */
 export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFile> {
-  const { layout, file, ring, tell } = ports;
+  const { layout, file, ring, tell: notify } = ports;
   const { recovering } = file;
   const { cluster } = ring.gateways;
   if (!recovering || cluster.status !== 'formed') throw new Error('no generation was asked for');
   const { generation, dead } = recovering;
   const isExternal = file.engine === 'external';
-  if (!isExternal) await engineProgram(ports.settings.cluster.etcd.binary);
-  tell('a new generation: takes what the gateways that answer have beyond this one');
+  if (!isExternal) await etcdProgram(ports.settings.cluster.etcd.binary);
+  notify('a new generation: takes what the gateways that answer have beyond this one');
   // First: they hold only what was committed. What the own engine had merely written counts where it goes on from there.
   const uncommitted = await gatherFromGateways(ports, await answering(ports, survivorsOf(ports, dead)));
   ports.pointOfNoReturn();
-  const made = isExternal ? cluster.authorities : await newAuthorities(ports, cluster.authorities);
-  const old = { ...ports, authorities: made, uncommitted };
+  const created = isExternal ? cluster.authorities : await newAuthorities(ports, cluster.authorities);
+  const old = { ...ports, authorities: created, uncommitted };
   const unread = isExternal ? null : await leaveOldEngine(old, generation);
   // Only now: what was taken in may have told of members.
   const survivors = survivorsOf(ports, dead);
   const self = survivors.find(({ node }) => node === file.node);
   if (!self) return stayRemoved(ports);
   const head = await longestHead(ports, await answering(ports, survivors));
-  const { authorities, also } = withGatewaysOf(ring, made);
+  const { authorities, also } = withGatewaysOf(ring, created);
   const engine = { self, survivors, authorities, also, generation, head };
   if (isExternal) await beginExternally(ports, generation, head);
   else await beginInside(ports, engine);
@@ -150,17 +146,17 @@ async function leaveOldEngine(
   ports: GenerationPorts & Pick<ScratchPorts, 'authorities' | 'uncommitted'>,
   generation: number,
 ): Promise<ClusterFile['unread'] | null> {
-  const { layout, file, tell } = ports;
+  const { layout, file, tell: notify } = ports;
   // Of this generation too: an attempt that broke off may have started one, with authorities that nobody knows.
   for (const old of [file.generation, generation]) {
-    await stopEtcd(engineFolder(layout, old), STOP_MS);
-    setEngineAside(layout, old);
+    await stopEtcd(etcdFolder(layout, old), STOP_MS);
+    setEtcdAside(layout, old);
   }
   const voted = file.members.some(({ node, role }) => node === file.node && role === 'voter');
-  const folder = voted ? engineSetAside(layout, file.generation) : null;
+  const folder = voted ? etcdSetAside(layout, file.generation) : null;
   if (folder === null) return null;
-  tell('a new generation: reads what the old engine of this gateway holds');
-  const reason = await gatherFromEngine(ports, folder);
+  notify('a new generation: reads what the old engine of this gateway holds');
+  const reason = await gatherFromEtcd(ports, folder);
   return reason === '' ? null : { folder, reason };
 }
 
@@ -197,11 +193,11 @@ async function newAuthorities(
 /** What was taken in may have told how far the renewal of the gateways' own authority is, which goes on. */
 function withGatewaysOf(
   { gateways: { cluster } }: GenerationPorts['ring'],
-  made: NodeAuthorities,
+  created: NodeAuthorities,
 ): Pick<NewEngine, 'authorities' | 'also'> {
-  if (cluster.status !== 'formed') return { authorities: made, also: {} };
+  if (cluster.status !== 'formed') return { authorities: created, also: {} };
   const { gateway } = alsoTrusted(cluster);
-  const authorities = { ...made, gateway: cluster.authorities.gateway };
+  const authorities = { ...created, gateway: cluster.authorities.gateway };
   return { authorities, also: gateway ? { gateway } : {} };
 }
 
@@ -215,15 +211,15 @@ async function startFirst(
   const { layout, file } = ports;
   const { clusterId } = file;
   const members = [{ name: node, peerUrl: etcdPeer }];
-  await startOwnEngine(ports, { clusterId, generation, node }, { state: 'new', members });
+  await startLocalEtcd(ports, { clusterId, generation, node }, { state: 'new', members });
   const endpoint = endpointOf(etcdClient);
   const administration = administrationAccess(layout, [endpoint]);
   const root = quorumAccess(layout, file, [endpoint], 'etcd-root');
   try {
-    await engineReady(administration, endpoint, engineFolder(layout, generation));
+    await etcdReady(administration, endpoint, etcdFolder(layout, generation));
     await enableAccess(administration, node);
     for (const survivor of survivors) {
-      await admitGateway(administration, enginePrefix(clusterId), survivor.node);
+      await admitGateway(administration, etcdPrefix(clusterId), survivor.node);
     }
     await formLog(root, { clusterId, generation }, head);
     await carrySpools(layout, root);
@@ -248,7 +244,7 @@ async function answering(
   const others = survivors.filter(({ node, peerAddress }) => node !== file.node && peerAddress !== '');
   // All at once, and for a moment only: a machine that is off must not hold this up.
   const answers = await Promise.all(others.map(({ node }) => generationOf(client, node)));
-  return answers.flatMap((answer) => answer?.node ?? []);
+  return answers.flatMap((response) => response?.node ?? []);
 }
 
 /**
@@ -277,7 +273,7 @@ async function verifiedHead({ client, ring }: GenerationPorts, head: Head, node:
   let last: Head = head;
   for await (const record of segmentsFrom(client, node, head.position + 1n)) {
     const event = checkedEvent(record, last.position + 1n, last.hash);
-    if (!(await signatureHolds(event, further.ring))) break;
+    if (!(await verifySignature(event, further.ring))) break;
     further.note([event]);
     last = { position: event.position, hash: event.hash, generation: event.generation };
   }

@@ -4,7 +4,7 @@
  * not yet. Nothing here stops a recovery: what cannot be had is told.
  */
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
-import { type TakeInPorts, takeInQuorum, takeInRecords } from '#consensus/replicated/import-events.ts';
+import { type ImportPorts, importFromQuorum, importRecords } from '#consensus/replicated/import-events.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { readScratchCopy, type ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -16,7 +16,7 @@ import { segmentsFrom } from './log-segments.ts';
 export interface GatherPorts {
   readonly log: Log;
   readonly local: LevelEventLog;
-  readonly signer: TakeInPorts['signer'];
+  readonly signer: ImportPorts['signer'];
   /** Folded up to the own log's head; goes on with what is taken in. */
   readonly ring: ClusterKeyRing;
   readonly client: Pick<PeerClient, 'request'>;
@@ -29,10 +29,10 @@ export async function gatherFromGateways(ports: GatherPorts, nodes: readonly str
   for (const node of nodes) {
     try {
       const { position } = await ports.local.head();
-      await takeInRecords(takingIn(ports), segmentsFrom(ports.client, node, position + 1n));
+      await importRecords(takingIn(ports), segmentsFrom(ports.client, node, position + 1n));
     } catch (error) {
-      const told = { node, error: (error as Error).message };
-      ports.log.warn(told, 'its log cannot be had for the new generation');
+      const fields = { node, error: (error as Error).message };
+      ports.log.warn(fields, 'its log cannot be had for the new generation');
       complete = false;
     }
   }
@@ -40,26 +40,26 @@ export async function gatherFromGateways(ports: GatherPorts, nodes: readonly str
 }
 
 /** `engine`: the folder of the own member, set aside. Why not all of it could be had; empty when it could. */
-export async function gatherFromEngine(ports: GatherPorts & ScratchPorts, engine: string): Promise<string> {
+export async function gatherFromEtcd(ports: GatherPorts & ScratchPorts, engine: string): Promise<string> {
   const { local, layout, log } = ports;
   const before = await local.head();
   let problem = '';
   try {
     await readScratchCopy(ports, engine, async (quorum) => {
       await keepSpoolsOf(layout, quorum);
-      await takeInQuorum(takingIn(ports), quorum);
+      await importFromQuorum(takingIn(ports), quorum);
     });
   } catch (error) {
     problem = (error as Error).message;
   }
   const { position } = await local.head();
-  const told = { events: Number(position - before.position), engine };
-  if (problem === '') log.info(told, 'the old engine was read, its events are in the log');
-  else log.warn({ ...told, problem }, 'the old engine could not be read to its end');
+  const fields = { events: Number(position - before.position), engine };
+  if (problem === '') log.info(fields, 'the old engine was read, its events are in the log');
+  else log.warn({ ...fields, problem }, 'the old engine could not be read to its end');
   return problem;
 }
 
-function takingIn({ local, signer, ring, file }: GatherPorts): TakeInPorts {
+function takingIn({ local, signer, ring, file }: GatherPorts): ImportPorts {
   const { clusterId, generation } = file;
   return {
     ...{ local, clusterId, generation, signer, keys: ring.ring },

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { type KeyValueQuorum, prefixEnd } from '#consensus/key-value-quorum.ts';
 import { octetsOf, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
@@ -18,7 +18,7 @@ const pathOf = ({ cluster }: Pick<Layout, 'cluster'>): string => join(cluster, '
 
 /** Empty when there is none, or it cannot be read: the first epochs then. */
 function readKnown(layout: Pick<Layout, 'cluster'>): KnownSpools {
-  const text = readTextIfThere(pathOf(layout));
+  const text = readTextIfExists(pathOf(layout));
   if (text === null) return {};
   try {
     return schema.parse(JSON.parse(text));
@@ -32,10 +32,10 @@ export function keepSpools(
   layout: Pick<Layout, 'cluster'>,
   { members, former }: Pick<ClusterView, 'members' | 'former'>,
 ): void {
-  const told = [...members, ...former].map(
+  const claims = [...members, ...former].map(
     ({ node, spoolEpoch, spoolOwner }) => [node, { epoch: spoolEpoch, owner: spoolOwner }] as const,
   );
-  keepClaims(layout, told);
+  keepClaims(layout, claims);
 }
 
 function keepClaims(
@@ -43,9 +43,9 @@ function keepClaims(
   claims: readonly (readonly [node: string, SpoolClaim])[],
 ): void {
   const known = readKnown(layout);
-  const news = claims.filter(([node, { epoch }]) => epoch > (known[node]?.epoch ?? 1));
-  if (news.length === 0) return;
-  writeDurable(pathOf(layout), JSON.stringify({ ...known, ...Object.fromEntries(news) }));
+  const notification = claims.filter(([node, { epoch }]) => epoch > (known[node]?.epoch ?? 1));
+  if (notification.length === 0) return;
+  writeDurable(pathOf(layout), JSON.stringify({ ...known, ...Object.fromEntries(notification) }));
 }
 
 /** Keeps what a quorum of the generation before holds beyond what is known: it may have gone on after the last view. */

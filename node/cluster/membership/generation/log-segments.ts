@@ -9,7 +9,7 @@ import { gunzip, gzip } from 'node:zlib';
 import type { Position } from '#consensus/event-log.ts';
 import { encodeRecordList, recordsIn } from '#consensus/record-list.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonAnswer, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const SEGMENT_EVENTS = 10_000;
@@ -25,7 +25,7 @@ export function segmentsRoute(ledger: Pick<LedgerPort, 'read'>): PeerRoute {
     method: 'GET',
     prefix: 'log',
     async handle({ path: [what, from = ''] }) {
-      if (what !== 'segments' || !/^\d{1,20}$/.test(from)) return jsonAnswer({ error: 'unknown' }, 404);
+      if (what !== 'segments' || !/^\d{1,20}$/.test(from)) return jsonReply({ error: 'unknown' }, 404);
       const body = await compress(await segmentFrom(ledger, BigInt(from)), { level: 1 });
       return { status: 200, headers: { 'content-type': 'application/gzip' }, body };
     },
@@ -33,19 +33,19 @@ export function segmentsRoute(ledger: Pick<LedgerPort, 'read'>): PeerRoute {
 }
 
 async function segmentFrom(ledger: Pick<LedgerPort, 'read'>, from: Position): Promise<Buffer> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let bytes = 0;
   let next = from < 1n ? 1n : from;
   const end = next + BigInt(SEGMENT_EVENTS);
   while (next < end && bytes < SEGMENT_BYTES) {
     const events = await ledger.read(next, Math.min(Number(end - next), READ_EVENTS));
     if (events.length === 0) break;
-    const piece = encodeRecordList(events);
-    pieces.push(piece);
-    bytes += piece.length;
+    const chunk = encodeRecordList(events);
+    chunks.push(chunk);
+    bytes += chunk.length;
     next += BigInt(events.length);
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
 const READ_EVENTS = 300; // A piece of the ledger.
@@ -57,13 +57,13 @@ export async function* segmentsFrom(
   from: Position,
 ): AsyncGenerator<Buffer> {
   for (let next = from; ; ) {
-    const answer = await client.request(node, {
+    const response = await client.request(node, {
       method: 'GET',
       path: `/log/segments/${next}`,
       timeoutMs: SEGMENT_WAIT_MS,
     });
-    if (answer.status !== 200) throw new Error(`${node} gives no log: status ${answer.status}`);
-    const segment = await expand(answer.body, { maxOutputLength: SEGMENT_BYTES_MAX });
+    if (response.status !== 200) throw new Error(`${node} gives no log: status ${response.status}`);
+    const segment = await expand(response.body, { maxOutputLength: SEGMENT_BYTES_MAX });
     if (segment.length === 0) return;
     for (const record of recordsIn(segment)) {
       yield record;

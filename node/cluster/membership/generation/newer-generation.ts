@@ -28,10 +28,14 @@ export async function newerGeneration(
 ): Promise<NewerGeneration | 'removed' | null> {
   const others = members.filter(({ node, peerAddress }) => node !== self && peerAddress !== '');
   const answers = await Promise.all(others.map(({ node }) => generationOf(client, node, self)));
-  const newest = Math.max(0, ...answers.map((answer) => answer?.generation ?? 0));
+  const newest = Math.max(0, ...answers.map((response) => response?.generation ?? 0));
   if (newest <= generation)
-    return answers.some((answer) => answer?.removed && answer.generation === generation) ? 'removed' : null;
-  const known = answers.filter((answer) => answer?.generation === newest).map((answer) => answer!.node);
+    return answers.some((response) => response?.removed && response.generation === generation)
+      ? 'removed'
+      : null;
+  const known = answers
+    .filter((response) => response?.generation === newest)
+    .map((response) => response!.node);
   return { generation: newest, known };
 }
 
@@ -42,13 +46,13 @@ export async function generationOf(
   about = '',
 ): Promise<z.infer<typeof generationAnswer> | null> {
   try {
-    const answer = await client.request(node, {
+    const response = await client.request(node, {
       method: 'GET',
       path: `/generation?about=${about}`,
       timeoutMs: ASK_MS,
     });
-    const known = generationAnswer.safeParse(JSON.parse(answer.body.toString('utf8') || 'null'));
-    return answer.status === 200 && known.success ? { ...known.data, node } : null;
+    const known = generationAnswer.safeParse(JSON.parse(response.body.toString('utf8') || 'null'));
+    return response.status === 200 && known.success ? { ...known.data, node } : null;
   } catch {
     return null;
   }

@@ -14,7 +14,7 @@ import {
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
-import { enginePrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { fromText, toText } from '#node/cluster/membership/join-protocol.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { Readmission, ReadmitRequest } from '#node/cluster/membership/readmit-protocol.ts';
@@ -44,7 +44,7 @@ export async function readmitMember(
   if (file.pending || (!administration && file.engine === 'own'))
     return { kind: 'refused', refusal: 'not-a-voter', detail: '' };
   try {
-    if (administration) await admitGateway(administration, enginePrefix(file.clusterId), node);
+    if (administration) await admitGateway(administration, etcdPrefix(file.clusterId), node);
     const hosts = hostsOfMember(node, member);
     const issued = await issueCertificates(
       keys,

@@ -41,8 +41,8 @@ export async function requestGeneration(
       'Name the members that are off: without a death there is a majority to wait for.',
     );
   }
-  const dead = named.map((asked) => {
-    const member = members.find(({ node, name }) => node === asked || name === asked);
+  const dead = named.map((request) => {
+    const member = members.find(({ node, name }) => node === request || name === request);
     if (!member) throw refusedBecause('unknown-member');
     if (member.node === self) throw new ClusterError('refused', 'This gateway cannot be dead.');
     return member;

@@ -20,7 +20,7 @@ import {
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import type { ClusterFile, KnownMember } from '#node/cluster/membership/cluster-file.ts';
 import { knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
-import { enginePrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
 import { ADMITTED, octetsOf } from '#node/cluster/membership/etcd/member-keys.ts';
 import type { Admission } from '#node/cluster/membership/join-protocol.ts';
@@ -93,7 +93,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     if (!admitted) return refused('removed-member');
     if (admitted.role !== 'witness') {
       // Users of an external engine are its operator's to make.
-      if (administration) await admitGateway(administration, enginePrefix(file.clusterId), member.node);
+      if (administration) await admitGateway(administration, etcdPrefix(file.clusterId), member.node);
       // One that lives in tokens is given when the newcomer has told its own one, and that is trusted.
       if (keyHome.home === 'software')
         await keys.giveClusterKey({ node: member.node, nodeKey: Buffer.from(member.nodeKey, 'base64url') });

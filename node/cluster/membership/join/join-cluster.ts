@@ -42,7 +42,7 @@ import { loadNodeKey, nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
@@ -50,8 +50,8 @@ import { newNodeId, writeIdentity } from '#node/storage/ledger/log/identity.ts';
 import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { type JoinToken, readToken } from './join-token.ts';
-import { type Begun, begunFile, begunSchema, joiningFolder } from './pending-join.ts';
-import { askToJoin } from './request-join.ts';
+import { joiningFolder, type PendingJoin, pendingJoinFile, pendingJoinSchema } from './pending-join.ts';
+import { requestJoin } from './request-join.ts';
 
 const JOINER_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
 
@@ -84,28 +84,36 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   whyNot(layout);
   const { external } = settings.cluster;
   if (external) await examineForJoin(external); // Before the token is used up.
-  const begun = beginning(layout, settings, token);
-  const answer = await askToJoin(address, token, requestOf(options, token, begun));
-  if (external && !(await isLogOf(external, answer))) throw anotherLog(external);
-  const { clusterId, generation, founder, admittedAt, members, role } = answer;
-  const { former } = begun;
+  const started = beginning(layout, settings, token);
+  const response = await requestJoin(address, token, requestOf(options, token, started));
+  if (external && !(await isLogOf(external, response))) throw anotherLog(external);
+  const { clusterId, generation, founder, admittedAt, members, role } = response;
+  const { former } = started;
   if (former && former.clusterId !== clusterId)
     refuseSealedMail(
       layout,
       'Only the cluster that it was removed from can read them: join that one, or use a new data folder.',
     );
   const messages = former ? await prepareHandBack(layout, former.node) : 0;
-  const movedTo = moveOldAside(layout, begun, nowMs());
+  const movedTo = moveOldAside(layout, started, nowMs());
   installKeys(layout);
-  writeCertificates(layout.cluster, fromText(answer.certificates));
-  writeAuthorities(layout.cluster, answer.authorities, answer.alsoTrusted);
-  writeIdentity(layout.ledger, { clusterId, node: begun.node, signingKey: begun.signingKey });
-  const { engine } = answer;
-  const known = { format: 1, clusterId, generation, node: begun.node, engine, founder, admittedAt } as const;
-  const aside = formerHistory(begun, movedTo, clusterId);
+  writeCertificates(layout.cluster, fromText(response.certificates));
+  writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
+  writeIdentity(layout.ledger, { clusterId, node: started.node, signingKey: started.signingKey });
+  const { engine } = response;
+  const known = {
+    format: 1,
+    clusterId,
+    generation,
+    node: started.node,
+    engine,
+    founder,
+    admittedAt,
+  } as const;
+  const aside = formerHistory(started, movedTo, clusterId);
   writeClusterFile(layout, { ...NOTHING_PENDING, ...known, forming: false, members, aside });
   rmSync(joiningFolder(layout), { recursive: true });
-  return { node: begun.node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages };
+  return { node: started.node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages };
 }
 
 /** A gateway that has been off since its removal does not know of it. */
@@ -119,7 +127,7 @@ async function noteRemoval(layout: Layout): Promise<void> {
   });
   const answers = await Promise.all(others.map(({ node }) => generationOf(client, node, file.node)));
   client.close();
-  if (answers.some((answer) => answer?.removed && answer.generation >= file.generation))
+  if (answers.some((response) => response?.removed && response.generation >= file.generation))
     writeClusterFile(layout, { ...file, removed: 'this gateway was removed from the cluster' });
 }
 
@@ -150,14 +158,14 @@ function refuseSealedMail(layout: Layout, advice: string): void {
 }
 
 /** What was begun with this token, or a new beginning. */
-function beginning(layout: Layout, settings: Settings, token: JoinToken): Begun {
+function beginning(layout: Layout, settings: Settings, token: JoinToken): PendingJoin {
   const former = readClusterFile(layout);
-  const text = readTextIfThere(begunFile(layout));
-  const known = text === null ? null : begunSchema.safeParse(JSON.parse(text));
+  const text = readTextIfExists(pendingJoinFile(layout));
+  const known = text === null ? null : pendingJoinSchema.safeParse(JSON.parse(text));
   if (known?.success && known.data.tokenId === token.id) return known.data;
   rmSync(joiningFolder(layout), { recursive: true, force: true }); // Keys of another attempt: no cluster knows them.
   const { privateKey } = generateKeyPairSync('ed25519');
-  const begun: Begun = {
+  const started: PendingJoin = {
     format: 1,
     tokenId: token.id,
     node: newNodeId(settings.node),
@@ -165,22 +173,26 @@ function beginning(layout: Layout, settings: Settings, token: JoinToken): Begun 
     movedTo: null,
     former: former && { clusterId: former.clusterId, node: former.node, generation: former.generation },
   };
-  writeDurable(begunFile(layout), JSON.stringify(begun));
-  return begun;
+  writeDurable(pendingJoinFile(layout), JSON.stringify(started));
+  return started;
 }
 
-function requestOf({ settings, layout, nowMs }: JoinOptions, token: JoinToken, begun: Begun): JoinRequest {
+function requestOf(
+  { settings, layout, nowMs }: JoinOptions,
+  token: JoinToken,
+  started: PendingJoin,
+): JoinRequest {
   const nodeKey = loadNodeKey(joiningFolder(layout));
   return {
     v: 1,
     tokenId: token.id,
     secret: token.secret,
     witness: false,
-    node: begun.node,
+    node: started.node,
     name: settings.node,
     version: RELEASE,
     atMs: nowMs(),
-    publicKey: rawEd25519(createPrivateKey(begun.signingKey)).toString('base64url'),
+    publicKey: rawEd25519(createPrivateKey(started.signingKey)).toString('base64url'),
     nodeKey: rawPublicKey(nodeKey).toString('base64url'),
     publicKeys: toText(ensureNodeKeys(joiningFolder(layout), JOINER_CERTIFICATES)),
     ...ownAddresses(settings),
@@ -199,13 +211,13 @@ function anotherLog(external: ExternalSettings): ClusterError {
 }
 
 /** Log, keys and the spool's public key of a gateway on its own: what is told to have been moved is moved once. */
-function moveOldAside(layout: Layout, begun: Begun, atMs: number): string | null {
+function moveOldAside(layout: Layout, started: PendingJoin, atMs: number): string | null {
   const old = [layout.ledger, layout.keys, layout.spoolPublicKey].filter((path) => existsSync(path));
-  let { movedTo } = begun;
+  let { movedTo } = started;
   if (movedTo === null) {
     if (old.length === 0) return null;
     movedTo = join(layout.root, `before-join-${new Date(atMs).toISOString().replaceAll(/[:.]/g, '-')}`);
-    writeDurable(begunFile(layout), JSON.stringify({ ...begun, movedTo }));
+    writeDurable(pendingJoinFile(layout), JSON.stringify({ ...started, movedTo }));
   }
   mkdirSync(movedTo, { recursive: true, mode: FOLDER_MODE });
   for (const path of old) {
@@ -218,7 +230,11 @@ function moveOldAside(layout: Layout, begun: Begun, atMs: number): string | null
 }
 
 /** A removed member may have recorded what the cluster does not know: that is found out after the first start. */
-function formerHistory({ former }: Begun, movedTo: string | null, clusterId: string): ClusterFile['aside'] {
+function formerHistory(
+  { former }: PendingJoin,
+  movedTo: string | null,
+  clusterId: string,
+): ClusterFile['aside'] {
   if (former?.clusterId !== clusterId || movedTo === null) return null;
   return { folder: join(movedTo, 'ledger'), node: former.node, generation: former.generation };
 }
@@ -231,7 +247,7 @@ function installKeys(layout: Layout): void {
     [nodeKeyFile(from), nodeKeyFile(layout.keys)],
     ...JOINER_CERTIFICATES.map((name) => [keyFile(from, name), keyFile(layout.cluster, name)]),
   ] as [string, string][];
-  for (const [made, used] of moves) if (existsSync(made)) renameSync(made, used);
+  for (const [created, used] of moves) if (existsSync(created)) renameSync(created, used);
   syncFolder(layout.keys);
   syncFolder(layout.cluster);
 }

@@ -73,7 +73,7 @@ export async function issueToken(
   const key = SPACE + id;
   await quorum.txn({
     compare: [{ key, modRevision: 0n }],
-    success: [{ type: 'put', key, value: octets(record) }],
+    success: [{ type: 'put', key, value: bytes(record) }],
   });
   return { text: `SG1.${caSha256}.${id}.${secret}`, expiresAtMs };
 }
@@ -104,7 +104,7 @@ export async function claimToken(
     if (atMs > record.expiresAtMs) return { refusal: 'expired-token' };
     const used = await quorum.txn({
       compare: [{ key, modRevision: found.modRevision }],
-      success: [{ type: 'put', key, value: octets({ ...record, usedBy: { node, publicKey } }) }],
+      success: [{ type: 'put', key, value: bytes({ ...record, usedBy: { node, publicKey } }) }],
     });
     if (used.succeeded) return { token: record };
     // Somebody else was first: look again.
@@ -128,7 +128,7 @@ function recordOf(value: Uint8Array): TokenRecord | null {
   }
 }
 
-const octets = (record: TokenRecord): Uint8Array => Buffer.from(JSON.stringify(record));
+const bytes = (record: TokenRecord): Uint8Array => Buffer.from(JSON.stringify(record));
 const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex');
 
 function sameSecret({ secretSha256 }: TokenRecord, secret: string): boolean {

@@ -25,9 +25,9 @@ import {
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
 import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { engineProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
-import { engineFolder, engineTrustsAsNow, startOwnEngine } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { setEngineAside } from '#node/cluster/membership/etcd/set-aside.ts';
+import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { etcdFolder, etcdTrustIsCurrent, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
 import {
   fromText,
   type JoinAnswer,
@@ -36,14 +36,14 @@ import {
 } from '#node/cluster/membership/join-protocol.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
 import { newNodeId } from '#node/storage/ledger/log/identity.ts';
 import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import type { JoinOptions } from './join-cluster.ts';
 import { type JoinToken, readToken } from './join-token.ts';
-import { askToJoin } from './request-join.ts';
+import { requestJoin } from './request-join.ts';
 
 export const WITNESS_CERTIFICATES = ['etcd-server', 'etcd-peer'] as const;
 const AGAIN_MS = 2000;
@@ -64,22 +64,22 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
   if (existsSync(layout.ledger) && readdirSync(layout.ledger).length > 0) {
     throw new ClusterError('refused', 'This data folder belongs to a gateway. A witness has one of its own.');
   }
-  await engineProgram(settings.cluster.etcd.binary);
+  await etcdProgram(settings.cluster.etcd.binary);
   const node = ownNode(layout, settings.node);
   const ask = (): Promise<JoinAnswer> => askAsWitness(options, token, node);
-  const answer = await listed(await ask(), ask, ownAddresses(settings).etcdPeer);
-  writeCertificates(layout.cluster, fromText(answer.certificates));
-  writeAuthorities(layout.cluster, answer.authorities, answer.alsoTrusted);
-  const file = fileOf(answer, node);
-  const { pid } = await startWitness(options, answer, file);
+  const response = await listed(await ask(), ask, ownAddresses(settings).etcdPeer);
+  writeCertificates(layout.cluster, fromText(response.certificates));
+  writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
+  const file = fileOf(response, node);
+  const { pid } = await startWitness(options, response, file);
   writeClusterFile(layout, file);
-  return { node, clusterId: answer.clusterId, pid };
+  return { node, clusterId: response.clusterId, pid };
 }
 
 /** The name is kept from the first attempt on: the cluster may know it already. */
 function ownNode(layout: Layout, name: string): string {
   const path = join(layout.cluster, 'node');
-  const known = readTextIfThere(path);
+  const known = readTextIfExists(path);
   if (known !== null) return known;
   const node = newNodeId(name);
   writeDurable(path, node);
@@ -89,11 +89,11 @@ function ownNode(layout: Layout, name: string): string {
 async function askAsWitness(options: JoinOptions, token: JoinToken, node: string): Promise<JoinAnswer> {
   const { layout, address } = options;
   try {
-    return await askToJoin(address, token, requestOf(options, token, node));
+    return await requestJoin(address, token, requestOf(options, token, node));
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'removed') throw error;
     const generation = readClusterFile(layout)?.generation;
-    if (generation !== undefined) await stopEtcd(engineFolder(layout, generation), STOP_MS);
+    if (generation !== undefined) await stopEtcd(etcdFolder(layout, generation), STOP_MS);
     renameSync(layout.cluster, `${layout.cluster}-removed-${Date.now()}`);
     if (existsSync(layout.etcd)) renameSync(layout.etcd, `${layout.etcd}-removed-${Date.now()}`);
     throw new ClusterError(
@@ -105,7 +105,7 @@ async function askAsWitness(options: JoinOptions, token: JoinToken, node: string
 
 function requestOf({ settings, layout, nowMs }: JoinOptions, token: JoinToken, node: string): JoinRequest {
   const keyPath = join(layout.cluster, 'witness.key');
-  let pem = readTextIfThere(keyPath);
+  let pem = readTextIfExists(keyPath);
   if (pem === null) {
     pem = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' }) as string;
     writeDurable(keyPath, pem);
@@ -136,8 +136,8 @@ async function listed(
   peerUrl: string,
 ): Promise<JoinAnswer> {
   const endMs = performance.now() + LISTED_MS;
-  let answer = first;
-  while (!answer.engineMembers.some((member) => member.peerUrl === peerUrl)) {
+  let response = first;
+  while (!response.engineMembers.some((member) => member.peerUrl === peerUrl)) {
     if (performance.now() > endMs) {
       throw new ClusterError(
         'engine-failed',
@@ -145,9 +145,9 @@ async function listed(
       );
     }
     await wait(AGAIN_MS);
-    answer = await ask();
+    response = await ask();
   }
-  return answer;
+  return response;
 }
 
 async function startWitness(
@@ -155,17 +155,17 @@ async function startWitness(
   { engineMembers }: JoinAnswer,
   file: ClusterFile,
 ): Promise<{ pid: number }> {
-  const folder = engineFolder(layout, file.generation);
+  const folder = etcdFolder(layout, file.generation);
   const { etcdPeer } = ownAddresses(settings);
   const isLearner = engineMembers.some(({ peerUrl, learner }) => peerUrl === etcdPeer && learner);
   // What a learner that does not run has is of a member that was taken out since, or worth nothing: it has no vote.
-  if (isLearner && runningEtcd(folder) === null) setEngineAside(layout, file.generation);
+  if (isLearner && runningEtcd(folder) === null) setEtcdAside(layout, file.generation);
   // It reads the CAs that it trusts only when it starts.
-  else if (runningEtcd(folder) !== null && !engineTrustsAsNow(layout, file.generation)) {
+  else if (runningEtcd(folder) !== null && !etcdTrustIsCurrent(layout, file.generation)) {
     await stopEtcd(folder, STOP_MS);
   }
   const members = engineMembers.map(({ name, peerUrl }) => ({ name, peerUrl }));
-  return startOwnEngine({ settings, layout }, file, { state: 'existing', members });
+  return startLocalEtcd({ settings, layout }, file, { state: 'existing', members });
 }
 
 function fileOf(

@@ -22,11 +22,11 @@ import type { JoinToken } from './join-token.ts';
 const POLL_MS = 10_000;
 const JOIN_MS = 60_000; // It waits for the quorum and for signatures.
 /** While voters change, the log is opened anew and its process restarts; an election takes seconds, a new cluster key longer. */
-const PATIENCE_MS = 30_000;
+const RETRY_FOR_MS = 30_000;
 const PASSING: ReadonlySet<unknown> = new Set(['no-quorum', 'not-now']);
 
 /** Rejects with ClusterError; with what passes by itself only when it has not passed within half a minute. */
-export async function askToJoin(
+export async function requestJoin(
   address: string,
   token: JoinToken,
   request: JoinRequest,
@@ -36,7 +36,7 @@ export async function askToJoin(
     throw new ClusterError('refused', `${address} is not HOST:PORT.`);
   const authority = await authorityAt(host, Number(port), token);
   const ask = (): Promise<JoinAnswer> => askOnce({ address, host, port, authority }, request);
-  return retryFor(ask, PATIENCE_MS, ({ code }) => PASSING.has(code));
+  return retryFor(ask, RETRY_FOR_MS, ({ code }) => PASSING.has(code));
 }
 
 interface Asked {
@@ -62,8 +62,8 @@ async function askOnce({ address, host, port, authority }: Asked, request: JoinR
       ':path': '/join',
       'content-type': 'application/json',
     });
-    const { status, body: answer } = await exchange(stream, { body, timeoutMs: JOIN_MS });
-    const parsed: unknown = JSON.parse(answer.toString('utf8') || 'null');
+    const { status, body: response } = await exchange(stream, { body, timeoutMs: JOIN_MS });
+    const parsed: unknown = JSON.parse(response.toString('utf8') || 'null');
     if (status === 200) return joinAnswerSchema.parse(parsed);
     const refusal = joinRefusalSchema.safeParse(parsed);
     if (refusal.success) throw sentenceOf(refusal.data.refusal, refusal.data.detail, request);
@@ -94,8 +94,8 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
       socket.destroy();
       reject(error);
     };
-    const unreachable = (why: string): void =>
-      fail(new ClusterError('unreachable', `No member of a cluster answers on ${host}:${port}: ${why}`));
+    const unreachable = (reason: string): void =>
+      fail(new ClusterError('unreachable', `No member of a cluster answers on ${host}:${port}: ${reason}`));
     socket.setTimeout(POLL_MS, () => unreachable(`silent for ${POLL_MS / 1000} s`));
     socket.once('error', (error) => unreachable(error.message));
     socket.once('secureConnect', () => {

@@ -12,7 +12,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
-export interface ChorePorts {
+export interface JobPorts {
   readonly settings: Settings;
   readonly quorum: KeyValueQuorum;
   readonly log: Log;
@@ -23,13 +23,13 @@ export interface ChorePorts {
   endLease(node: string): Promise<void>;
 }
 
-export class ExternalChores {
-  readonly #ports: ChorePorts;
+export class ExternalEtcdJobs {
+  readonly #ports: JobPorts;
   readonly #ended = new Set<string>();
   readonly #timer: NodeJS.Timeout;
   #running: Promise<void> | null = null;
 
-  constructor(ports: ChorePorts) {
+  constructor(ports: JobPorts) {
     this.#ports = ports;
     this.#timer = setInterval(() => {
       this.#running ??= this.#run().finally(() => {

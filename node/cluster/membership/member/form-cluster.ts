@@ -28,14 +28,14 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { administrationAccess, enginePrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { administrationAccess, etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { examineForInit } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
-  type EnginePlace,
+  type EtcdLocation,
   endpointOf,
-  engineFolder,
-  engineReady,
-  startOwnEngine,
+  etcdFolder,
+  etcdReady,
+  startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { hostsOfMember, ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -46,7 +46,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 const FIRST_GENERATION = 1;
 const FIRST_SERIES = 1;
 
-export interface FormPorts extends EnginePlace {
+export interface FormPorts extends EtcdLocation {
   readonly identity: LedgerIdentity;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
@@ -120,13 +120,13 @@ async function startFirstMember(
 ): Promise<void> {
   const { layout, identity } = ports;
   const cluster = { clusterId: identity.clusterId, generation: FIRST_GENERATION, node };
-  await startOwnEngine(ports, cluster, { state: 'new', members: [{ name: node, peerUrl: etcdPeer }] });
+  await startLocalEtcd(ports, cluster, { state: 'new', members: [{ name: node, peerUrl: etcdPeer }] });
   const endpoint = endpointOf(etcdClient);
   const administration = administrationAccess(layout, [endpoint]);
   try {
-    await engineReady(administration, endpoint, engineFolder(layout, FIRST_GENERATION));
+    await etcdReady(administration, endpoint, etcdFolder(layout, FIRST_GENERATION));
     await enableAccess(administration, node);
-    await admitGateway(administration, enginePrefix(identity.clusterId), node);
+    await admitGateway(administration, etcdPrefix(identity.clusterId), node);
   } finally {
     administration.close();
   }

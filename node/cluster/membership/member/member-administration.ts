@@ -16,13 +16,13 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type DetailsPorts, memberDetails } from './member-details.ts';
-import type { Steward } from './reconciler.ts';
+import type { Reconciler } from './reconciler.ts';
 import { removeMember } from './remove-member.ts';
 
 export interface MemberAdministrationPorts extends DetailsPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: AuthorityKeys & Pick<KeysPort, 'giveClusterKey' | 'replacementProgress'>;
-  readonly steward: Steward;
+  readonly reconciler: Reconciler;
   readonly cluster: ClusterPort;
   readonly log: LocalLog;
   readonly client: Pick<PeerClient, 'request'>;
@@ -31,7 +31,7 @@ export interface MemberAdministrationPorts extends DetailsPorts {
 }
 
 export function memberAdministration(ports: MemberAdministrationPorts): ClusterAdministration {
-  const { quorum, gateways, steward } = ports;
+  const { quorum, gateways, reconciler } = ports;
   return {
     async form() {
       throw new ClusterError('already-member', 'This gateway is a member of a cluster already.');
@@ -51,12 +51,16 @@ export function memberAdministration(ports: MemberAdministrationPorts): ClusterA
     },
     admit: (request) =>
       admitMember(
-        { ...ports, administration: steward.administration(), file: ports.file(), nowMs: Date.now },
+        { ...ports, administration: reconciler.administration(), file: ports.file(), nowMs: Date.now },
         request,
       ),
     remove: (request, meta) => removeMember(ports, request, meta),
     readmit: (node, request) =>
-      readmitMember({ ...ports, administration: steward.administration(), nowMs: Date.now }, node, request),
+      readmitMember(
+        { ...ports, administration: reconciler.administration(), nowMs: Date.now },
+        node,
+        request,
+      ),
     recover: (request, meta) => requestGeneration(ports, request, meta),
     details: () => memberDetails(ports),
     close: async () => {},

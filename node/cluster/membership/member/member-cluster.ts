@@ -70,7 +70,7 @@ class RunningMember implements MemberCluster {
   readonly #listeners = new Set<(view: ClusterView) => void>();
   readonly #watches = new Map<string, Watch>();
   #found = new Map<string, KeyValue>();
-  #told = '';
+  #lastView = '';
   /** The own lease under which the claims of spools were last read. */
   #seenUnder: bigint | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -250,8 +250,8 @@ class RunningMember implements MemberCluster {
   #tellIfChanged(): void {
     const { leaseUntilNs: _, ...view } = this.#view();
     const text = JSON.stringify(view, (_key, value) => (typeof value === 'bigint' ? String(value) : value));
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#lastView) return;
+    this.#lastView = text;
     this.changed();
   }
 

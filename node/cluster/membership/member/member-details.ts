@@ -1,7 +1,7 @@
 /** What operators look at beside the view of the cluster: members of the engine, its room, warnings, long steps under way. */
 import { existsSync } from 'node:fs';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
-import { judgeVersion, readEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { checkVersion, readEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
 import { trimState } from '#consensus/replicated/trim-log.ts';
 import type { KeyRing } from '#consensus/signing.ts';
@@ -9,7 +9,7 @@ import { RENEWAL_STEPS, waitedFor } from '#domain/cluster/authority-renewal.ts';
 import type { Cluster } from '#domain/cluster/cluster.ts';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
-import type { ClusterDetails, EngineMember, EngineRoom } from '#node/cluster/administration/port.ts';
+import type { ClusterDetails, EtcdMember, EtcdStorage } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
 import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
@@ -18,7 +18,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import type { Steward } from './reconciler.ts';
+import type { Reconciler } from './reconciler.ts';
 
 const MEGABYTE = 1024 * 1024;
 const ROOM_MS = 2000; // As long as a member may take to say how it is.
@@ -29,34 +29,34 @@ export interface DetailsPorts {
   readonly keyRing: KeyRing;
   readonly keys: Pick<KeysPort, 'replacementProgress'>;
   readonly gateways: GatewaysProjection;
-  readonly steward: Pick<Steward, 'administration' | 'step' | 'settling' | 'engineFault'>;
+  readonly reconciler: Pick<Reconciler, 'administration' | 'step' | 'settling' | 'engineFault'>;
   readonly cluster: Pick<ClusterPort, 'view'>;
   file(): ClusterFile;
 }
 
 export async function memberDetails(ports: DetailsPorts): Promise<ClusterDetails> {
-  const administration = ports.steward.administration();
+  const administration = ports.reconciler.administration();
   const view = await ports.cluster.view();
-  const asked = administration ? await engineMembers(ports, administration) : null;
-  const engine = asked?.map(({ member }) => member) ?? [];
+  const request = administration ? await engineMembers(ports, administration) : null;
+  const engine = request?.map(({ member }) => member) ?? [];
   const warnings = new Set<string>();
   const advice = new Set<string>();
   for (const { version } of engine) {
     const known = readEtcdVersion(version);
-    const verdict = known ? judgeVersion(known) : null;
+    const verdict = known ? checkVersion(known) : null;
     if (verdict && verdict.verdict !== 'fine') advice.add(verdict.reason);
   }
   // Without a majority nobody says it, and an operator who looks then should not wait for that.
   const room =
-    asked && view.quorum ? await roomOf(ports, Math.max(0, ...asked.map(({ bytes }) => bytes))) : null;
+    request && view.quorum ? await roomOf(ports, Math.max(0, ...request.map(({ bytes }) => bytes))) : null;
   if (room?.isLarge) warnings.add(largeText(room));
   for (const warning of unreadOf(ports.file())) warnings.add(warning);
-  const { engineFault } = ports.steward;
+  const { engineFault } = ports.reconciler;
   if (engineFault !== '') warnings.add(`etcd does not stay up on this gateway: ${engineFault}`);
   const { external: where } = ports.settings.cluster;
   const external = where && ports.file().engine === 'external' ? whereOf(where) : '';
   const progress = [...(await progressOf(ports)), ...upgradesOf(view)];
-  const { settling } = ports.steward;
+  const { settling } = ports.reconciler;
   return {
     ...{ engine, external, room, warnings: [...warnings], advice: [...advice], engineFault },
     ...{ progress, settling, mayCallOff: false },
@@ -66,7 +66,7 @@ export async function memberDetails(ports: DetailsPorts): Promise<ClusterDetails
 async function engineMembers(
   { gateways }: DetailsPorts,
   administration: EtcdAdministration,
-): Promise<{ readonly member: EngineMember; readonly bytes: number }[]> {
+): Promise<{ readonly member: EtcdMember; readonly bytes: number }[]> {
   const listed = administration.knownMembers().catch(() => []);
   return Promise.all(
     gateways.members.filter(votes).map(async ({ node, etcdClient, etcdPeer }) => {
@@ -87,7 +87,7 @@ async function engineMembers(
 }
 
 /** Null when the quorum does not say. */
-async function roomOf(ports: DetailsPorts, bytes: number): Promise<EngineRoom | null> {
+async function roomOf(ports: DetailsPorts, bytes: number): Promise<EtcdStorage | null> {
   const { settings, quorum, keyRing, gateways } = ports;
   const { clusterId } = ports.file();
   const rules = trimRules({ settings, clusterId, keys: keyRing }, quorum, gateways.members);
@@ -104,10 +104,10 @@ async function roomOf(ports: DetailsPorts, bytes: number): Promise<EngineRoom | 
   };
 }
 
-function largeText({ bytes, quotaBytes, heldBy }: EngineRoom): string {
-  const [size, quota] = [bytes, quotaBytes].map((octets) => Math.round(octets / MEGABYTE));
-  const why = heldBy === '' ? '' : `; what keeps it from holding less: ${heldBy}`;
-  return `etcd holds ${size} MB, more than a quarter of its ${quota} MB${why}`;
+function largeText({ bytes, quotaBytes, heldBy }: EtcdStorage): string {
+  const [size, quota] = [bytes, quotaBytes].map((bytes) => Math.round(bytes / MEGABYTE));
+  const reason = heldBy === '' ? '' : `; what keeps it from holding less: ${heldBy}`;
+  return `etcd holds ${size} MB, more than a quarter of its ${quota} MB${reason}`;
 }
 
 /** A recovery that went on without all that the engine before had held. */
@@ -129,8 +129,8 @@ function upgradesOf({ members }: Pick<ClusterView, 'members'>): string[] {
     });
 }
 
-async function progressOf({ steward, gateways, keys, cluster }: DetailsPorts): Promise<string[]> {
-  const progress = steward.step === '' ? [] : [steward.step];
+async function progressOf({ reconciler, gateways, keys, cluster }: DetailsPorts): Promise<string[]> {
+  const progress = reconciler.step === '' ? [] : [reconciler.step];
   if (gateways.removedKeyIsKnown) {
     const at = await keys.replacementProgress({}).catch(() => null);
     const far = at ? ` (${at.done} of ${at.of} values)` : '';

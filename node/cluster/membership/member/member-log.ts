@@ -61,14 +61,14 @@ export function peerLog(client: PeerClient, file: () => ClusterFile): PeerLog {
 export async function caughtUp(
   log: Pick<ReplicatedEventLog, 'status'>,
   position: bigint,
-  told: Log,
+  logger: Log,
   stop: AbortSignal,
 ): Promise<void> {
   let tellMs = performance.now() + CATCH_UP_TELL_MS;
   while (log.status().localHead < position && !stop.aborted) {
     if (performance.now() > tellMs) {
       const { localHead, reason } = log.status();
-      told.info({ at: String(localHead), of: String(position), reason }, 'catching up with the cluster');
+      logger.info({ at: String(localHead), of: String(position), reason }, 'catching up with the cluster');
       tellMs = performance.now() + CATCH_UP_TELL_MS;
     }
     await new Promise((resolve) => setTimeout(resolve, CATCH_UP_POLL_MS));

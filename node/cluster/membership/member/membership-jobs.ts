@@ -10,17 +10,17 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import { pause } from '#node/storage/ledger/repeated-call.ts';
 import { OwnDeparture, type OwnDeparturePorts } from './own-departure.ts';
-import { ReplacementChore, type ReplacementPorts } from './replacement-job.ts';
+import { ReplacementJob, type ReplacementPorts } from './replacement-job.ts';
 
 const POLL_MS = 1000;
 
 export type MembershipPorts = Omit<OwnDeparturePorts & ReplacementPorts, 'nowMs'>;
 
-export class MembershipChores {
+export class MembershipJobs {
   readonly #gateways: MembershipPorts['gateways'];
   readonly #log: Log;
   readonly #departure: OwnDeparture;
-  readonly #replacement: ReplacementChore;
+  readonly #replacement: ReplacementJob;
   readonly #stop = new AbortController();
   #running: Promise<void> = Promise.resolve();
 
@@ -29,7 +29,7 @@ export class MembershipChores {
     this.#log = ports.log;
     const timed = { ...ports, nowMs: () => performance.now() };
     this.#departure = new OwnDeparture(timed);
-    this.#replacement = new ReplacementChore(timed);
+    this.#replacement = new ReplacementJob(timed);
   }
 
   start(): void {

@@ -16,7 +16,7 @@ import {
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { engineHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { etcdHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { adoptGeneration, moveLogAside } from '#node/cluster/membership/generation/adopt-generation.ts';
 import { beginGeneration } from '#node/cluster/membership/generation/begin-generation.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
@@ -37,7 +37,7 @@ export async function openMember(
   file: ClusterFile,
   reopen: () => void,
 ): Promise<OpenedLedger> {
-  const { layout, log: told } = context;
+  const { layout, log: logger } = context;
   moveLogAside(layout, file);
   const client = peersOf(context);
   const { ring, head } = await foldLog(layout.ledger, identity, file);
@@ -53,7 +53,7 @@ export async function openMember(
   const newer = file.pending ? null : await newerGeneration(client, file);
   if (!newer) return runMember({ context, identity, file, ring, client, reopen });
   if (newer === 'removed') return openRemoved('this gateway was removed from the cluster');
-  told.warn({ newer: newer.generation, own: file.generation }, 'the cluster has begun a newer generation');
+  logger.warn({ newer: newer.generation, own: file.generation }, 'the cluster has begun a newer generation');
   const adopted = await adoptGeneration({ layout, client, head, file }, newer);
   if (adopted === 'removed') {
     return openRemoved(
@@ -108,7 +108,7 @@ async function openRecovering(
   const stop = new AbortController();
   // An attempt before a restart may have gone so far.
   const votes = file.members.some(({ node, role }) => node === file.node && role === 'voter');
-  let isLate = votes && !engineHasData(context.layout, file.generation);
+  let isLate = votes && !etcdHasData(context.layout, file.generation);
   const running = begin(frozen);
 
   function pointOfNoReturn(): void {
@@ -129,12 +129,12 @@ async function openRecovering(
     reopen();
   }
 
-  async function begin({ local, tell }: FrozenLedger): Promise<void> {
+  async function begin({ local, tell: notify }: FrozenLedger): Promise<void> {
     const { settings, layout, log } = context;
     while (!stop.signal.aborted) {
       try {
         await beginGeneration({
-          ...{ settings, layout, log, keys, client, local, ring, file, tell, pointOfNoReturn },
+          ...{ settings, layout, log, keys, client, local, ring, file, tell: notify, pointOfNoReturn },
           signer: identity.signer,
         });
         reopen();
@@ -142,7 +142,7 @@ async function openRecovering(
       } catch (error) {
         const problem = (error as Error).message;
         log.error({ problem }, 'the new generation has not begun yet');
-        tell(`a new generation is being made; it is tried again: ${problem}`);
+        notify(`a new generation is being made; it is tried again: ${problem}`);
       }
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, AGAIN_MS);

@@ -63,17 +63,17 @@ export class OwnDeparture {
     this.#movedMs = this.#ports.nowMs();
   }
 
-  async #leave({ node, at: begun }: Departure): Promise<void> {
-    const done = await this.#execute((at) => ({ type: 'CompleteDeparture', node, begun, at }));
+  async #leave({ node, at: started }: Departure): Promise<void> {
+    const done = await this.#execute((at) => ({ type: 'CompleteDeparture', node, begun: started, at }));
     // Others have gone since it was told to.
     if (done.kind === 'refused')
-      await this.#giveUp({ node, at: begun }, refusedBecause(done.refusal).message);
+      await this.#giveUp({ node, at: started }, refusedBecause(done.refusal).message);
     else if (done.events.length > 0) this.#ports.log.warn({}, 'has left the cluster');
   }
 
-  async #giveUp({ node, at: begun }: Pick<Departure, 'node' | 'at'>, why: string): Promise<void> {
-    await this.#execute((at) => ({ type: 'GiveUpDeparture', node, begun, why, at }));
-    this.#ports.log.warn({ why }, 'does not leave the cluster');
+  async #giveUp({ node, at: started }: Pick<Departure, 'node' | 'at'>, reason: string): Promise<void> {
+    await this.#execute((at) => ({ type: 'GiveUpDeparture', node, begun: started, why: reason, at }));
+    this.#ports.log.warn({ why: reason }, 'does not leave the cluster');
   }
 
   async #execute(command: (at: number) => ClusterCommand): Promise<Done> {
@@ -87,6 +87,6 @@ export class OwnDeparture {
 }
 
 function stillText({ left, inLine, queued, held, waitsFor }: DrainState): string {
-  const why = waitsFor === '' ? '' : `; ${waitsFor}`;
-  return `${left} mails are left (${inLine} in the line, ${queued} queued, ${held} held)${why}, and nothing has moved for a minute`;
+  const reason = waitsFor === '' ? '' : `; ${waitsFor}`;
+  return `${left} mails are left (${inLine} in the line, ${queued} queued, ${held} held)${reason}, and nothing has moved for a minute`;
 }

@@ -11,7 +11,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 /** `known`: as the log has it. True when it was told. Rejects with the log's errors. */
-export async function tellOwnAddress(
+export async function publishOwnAddress(
   ledger: Pick<LedgerPort, 'readStream' | 'append'>,
   settings: Settings,
   known: ClusterMemberState | undefined,

@@ -1,5 +1,5 @@
 /**
- * Brings the engine to what the log says: a voter's own member runs, the others vote or not (engine-members.ts), a key that
+ * Brings the engine to what the log says: a voter's own member runs, the others vote or not (etcd-members.ts), a key that
  * a removed gateway knows is replaced, events that all have leave the engine. Every gateway looks
  * after its own member; the voters, each of them, after the others.
  *
@@ -19,20 +19,20 @@ import { renewOwnCertificates } from '#node/cluster/membership/authorities/own-c
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import {
   administrationAccess,
-  engineEndpoints,
+  etcdEndpoints,
   quorumAccess,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { EngineHealth } from '#node/cluster/membership/etcd/etcd-health.ts';
-import { EngineMembers, namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
+import { EtcdHealth } from '#node/cluster/membership/etcd/etcd-health.ts';
+import { EtcdMembers, namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
 import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import {
   endpointOf,
-  engineFolder,
-  engineHasData,
-  startOwnEngine,
+  etcdFolder,
+  etcdHasData,
+  startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { setEngineAside } from '#node/cluster/membership/etcd/set-aside.ts';
-import { trimEngine } from '#node/cluster/membership/etcd/trim-etcd.ts';
+import { setEtcdAside } from '#node/cluster/membership/etcd/set-aside.ts';
+import { trimEtcd } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -40,12 +40,12 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { KnownKeys } from './known-keys.ts';
-import { AuthorityRenewing } from './renew-authorities.ts';
+import { AuthorityRenewalJob } from './renew-authorities.ts';
 
 const POLL_MS = 2000;
 const STOP_MS = 10_000;
 
-export interface StewardPorts {
+export interface ReconcilerPorts {
   readonly settings: Settings;
   readonly layout: Layout;
   readonly log: Log;
@@ -63,25 +63,25 @@ export interface StewardPorts {
 
 type Formed = Extract<GatewaysProjection['cluster'], { status: 'formed' }>;
 
-export class Steward {
-  readonly #ports: StewardPorts;
-  readonly #members: EngineMembers;
-  readonly #health: EngineHealth;
-  readonly #renewing: AuthorityRenewing;
+export class Reconciler {
+  readonly #ports: ReconcilerPorts;
+  readonly #members: EtcdMembers;
+  readonly #health: EtcdHealth;
+  readonly #renewing: AuthorityRenewalJob;
   readonly #knownKeys: KnownKeys;
   #administration: { readonly endpoints: string; readonly access: EtcdAdministration } | null = null;
   #timer: NodeJS.Timeout | null = null;
   #running: Promise<void> | null = null;
   #closed = false;
-  #told = '';
+  #lastProblem = '';
   #ownStep = '';
   #trimAtMs = 0;
 
-  constructor(ports: StewardPorts) {
+  constructor(ports: ReconcilerPorts) {
     this.#ports = ports;
-    this.#members = new EngineMembers(ports);
-    this.#health = new EngineHealth(ports.log);
-    this.#renewing = new AuthorityRenewing(ports);
+    this.#members = new EtcdMembers(ports);
+    this.#health = new EtcdHealth(ports.log);
+    this.#renewing = new AuthorityRenewalJob(ports);
     this.#knownKeys = new KnownKeys(ports);
   }
 
@@ -129,7 +129,7 @@ export class Steward {
     const file = this.#ports.file();
     if (this.#closed || gateways.member(file.node)?.role !== 'voter') return null;
     if (!existsSync(certificateFile(layout.cluster, 'etcd-root'))) return null; // A voter since a moment ago.
-    const endpoints = engineEndpoints(file);
+    const endpoints = etcdEndpoints(file);
     const key = endpoints.join(' ');
     if (this.#administration?.endpoints !== key) {
       this.#administration?.access.close();
@@ -162,8 +162,8 @@ export class Steward {
 
   /** The same trouble is said once. */
   #tell(problem: string): void {
-    if (problem === this.#told) return;
-    this.#told = problem;
+    if (problem === this.#lastProblem) return;
+    this.#lastProblem = problem;
     if (problem !== '') this.#ports.log.warn({ problem }, 'the engine is not yet what the log says');
   }
 
@@ -178,9 +178,9 @@ export class Steward {
       this.#administration = null;
       this.#ports.renewAccess();
     }
-    const folder = engineFolder(layout, cluster.generation);
+    const folder = etcdFolder(layout, cluster.generation);
     if (self.role !== 'voter') {
-      if (runningEtcd(folder) !== null || engineHasData(layout, cluster.generation)) await this.#leave(self);
+      if (runningEtcd(folder) !== null || etcdHasData(layout, cluster.generation)) await this.#leave(self);
       return;
     }
     if (runningEtcd(folder) !== null) {
@@ -194,22 +194,22 @@ export class Steward {
     // Data of a member that was taken out are of no more use: it voted no more meanwhile.
     const isLeft =
       cluster.members.filter(votes).length > 1 && !(await this.#isListed(self.etcdPeer).catch(() => true));
-    if (isLeft) setEngineAside(layout, cluster.generation);
-    if (engineHasData(layout, cluster.generation)) {
+    if (isLeft) setEtcdAside(layout, cluster.generation);
+    if (etcdHasData(layout, cluster.generation)) {
       // Its own data say who the members are.
       const members = [{ name: self.node, peerUrl: self.etcdPeer }];
-      await startOwnEngine(this.#ports, file, { state: 'existing', members });
+      await startLocalEtcd(this.#ports, file, { state: 'existing', members });
       this.#health.started();
       return;
     }
     const administration = this.administration();
     if (!administration || cluster.members.filter(votes).length < 2) return;
     this.#ownStep ||= 'this gateway becomes a voter: it copies the state of the engine';
-    setEngineAside(layout, cluster.generation); // Of a first start that found none of the others.
+    setEtcdAside(layout, cluster.generation); // Of a first start that found none of the others.
     if (await this.#takenOut(administration, self)) return;
     await administration.addLearner(self.etcdPeer);
     const members = namedMembers(await administration.members(), cluster.members);
-    await startOwnEngine(this.#ports, file, { state: 'existing', members });
+    await startLocalEtcd(this.#ports, file, { state: 'existing', members });
     this.#health.started();
     this.#ports.log.info('joins the voters as a learner');
   }
@@ -218,7 +218,7 @@ export class Steward {
   async #giveUpBroken({ generation, members }: Formed): Promise<boolean> {
     if (!this.#health.isBroken || members.filter(votes).length < 3) return false;
     await this.#ports.leads('engine-repair'); // Rejects without a majority: then these data may be needed.
-    const aside = setEngineAside(this.#ports.layout, generation);
+    const aside = setEtcdAside(this.#ports.layout, generation);
     this.#health.rebuilt();
     this.#ports.log.warn({ aside }, 'etcd cannot use its data: they were moved aside and are copied anew');
     return true;
@@ -238,14 +238,14 @@ export class Steward {
     const { layout, gateways, log } = this.#ports;
     if (await this.#isListed(etcdPeer)) return;
     const { generation } = gateways.cluster as Formed;
-    await stopEtcd(engineFolder(layout, generation), STOP_MS);
-    const aside = setEngineAside(layout, generation);
+    await stopEtcd(etcdFolder(layout, generation), STOP_MS);
+    const aside = setEtcdAside(layout, generation);
     log.info({ aside }, 'votes no more; the data of the engine were moved aside');
   }
 
   /** Whether the others have this gateway's member in their list. Rejects when none of them answers. */
   async #isListed(etcdPeer: string): Promise<boolean> {
-    const others = engineEndpoints(this.#ports.file()).filter((one) => one !== endpointOf(etcdPeer));
+    const others = etcdEndpoints(this.#ports.file()).filter((one) => one !== endpointOf(etcdPeer));
     if (others.length === 0) throw new QuorumError('unavailable', 'there is no other voter to ask');
     const access = administrationAccess(this.#ports.layout, others);
     try {
@@ -273,8 +273,8 @@ export class Steward {
     if (!administration || !self || performance.now() < this.#trimAtMs) return;
     this.#trimAtMs = performance.now() + settings.cluster.log.trimEveryMs;
     const { clusterId } = file;
-    const root = () => quorumAccess(layout, file, engineEndpoints(file), 'etcd-root');
+    const root = () => quorumAccess(layout, file, etcdEndpoints(file), 'etcd-root');
     const ports = { settings, clusterId, keys: keyRing, log, root, leads };
-    await trimEngine(ports, administration, members, endpointOf(self.etcdClient));
+    await trimEtcd(ports, administration, members, endpointOf(self.etcdClient));
   }
 }

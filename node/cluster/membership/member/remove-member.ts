@@ -9,7 +9,7 @@ import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import type { RemoveRequest } from '#node/cluster/administration/port.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { askDrain, type DrainState, isDrained } from '#node/cluster/shadow/drain-protocol.ts';
+import { type DrainState, isDrained, requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -23,14 +23,14 @@ export interface RemovePorts {
 /** Rejects with ClusterError, or the log's own errors. */
 export async function removeMember(
   { ledger, cluster, client }: RemovePorts,
-  { member: asked, toPair, force }: RemoveRequest,
+  { member: request, toPair, force }: RemoveRequest,
   meta: CommandMeta,
 ): Promise<void> {
   const { members, self } = await cluster.view();
-  const member = members.find(({ node, name }) => node === asked || name === asked);
+  const member = members.find(({ node, name }) => node === request || name === request);
   if (!member) throw refusedBecause('unknown-member');
   if ((member.alive || member.node === self) && member.role !== 'witness' && !force) {
-    const state = await askDrain(client, member.node);
+    const state = await requestDrain(client, member.node);
     if (state === null || !isDrained(state))
       throw new ClusterError('mail-under-way', underWay(member.name, state));
   }
@@ -46,9 +46,9 @@ function underWay(name: string, state: DrainState | null): string {
       : !state.draining
         ? `has not given away its mails (${state.left} are left, and it accepts more)`
         : `has ${state.left} mails left`;
-  const why = state?.waitsFor ? `: ${state.waitsFor}` : '';
+  const reason = state?.waitsFor ? `: ${state.waitsFor}` : '';
   return (
-    `${name} is there and ${far}${why}. sealgate cluster remove, and leave on that machine, let it give them away first; ` +
+    `${name} is there and ${far}${reason}. sealgate cluster remove, and leave on that machine, let it give them away first; ` +
     'with --without-drain its mails are delivered by the others once it is silent.'
   );
 }

@@ -2,7 +2,7 @@
  * This gateway's part in the renewal of the cluster's CAs after a removal (domain/cluster/authority-renewal.ts): one of
  * the gateways makes their keys, under the cluster key that the removed one does not know; then every one takes each step.
  *
- * Files and connections have been brought to the step before (steward.ts). What is left is the own etcd, which reads the
+ * Files and connections have been brought to the step before (reconciler.ts). What is left is the own etcd, which reads the
  * CAs that it trusts only when it starts: the voters restart it one after the other, in the order of the log, each when
  * the one before has told that it is done and all of them answer. A witness tells nothing: it is tried what it trusts.
  */
@@ -30,12 +30,12 @@ import { ensureNodeKeys, pemOf } from '#node/cluster/membership/authorities/node
 import { credentialsOf } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import {
-  type EnginePlace,
+  type EtcdLocation,
   endpointOf,
-  engineFolder,
-  engineReady,
-  engineTrustsAsNow,
-  startOwnEngine,
+  etcdFolder,
+  etcdReady,
+  etcdTrustIsCurrent,
+  startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -46,7 +46,7 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 const STOP_MS = 10_000;
 const JOB = 'authority-renewal';
 
-export interface RenewalPorts extends EnginePlace {
+export interface RenewalPorts extends EtcdLocation {
   readonly log: Log;
   readonly keys: AuthorityKeys;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -57,7 +57,7 @@ export interface RenewalPorts extends EnginePlace {
 type Formed = Extract<Cluster, { status: 'formed' }>;
 type Renewing = Formed & { readonly renewal: AuthorityRenewal };
 
-export class AuthorityRenewing {
+export class AuthorityRenewalJob {
   readonly #ports: RenewalPorts;
   #step = '';
 
@@ -135,9 +135,9 @@ export class AuthorityRenewing {
     if (self.role !== 'voter') return true;
     if (!administration) return false;
     const own = endpointOf(self.etcdClient);
-    const folder = engineFolder(layout, generation);
+    const folder = etcdFolder(layout, generation);
     if (runningEtcd(folder) === null) return false;
-    if (!engineTrustsAsNow(layout, generation)) {
+    if (!etcdTrustIsCurrent(layout, generation)) {
       const before = members.find(({ node, role }) => role === 'voter' && !renewal.taken.includes(node));
       const silent = before?.node === self.node ? await firstSilent(administration, members) : before;
       if (silent) {
@@ -146,10 +146,10 @@ export class AuthorityRenewing {
       }
       await stopEtcd(folder, STOP_MS);
       const start = { state: 'existing', members: [{ name: self.node, peerUrl: self.etcdPeer }] } as const;
-      await startOwnEngine(this.#ports, { clusterId, generation, node: self.node }, start);
+      await startLocalEtcd(this.#ports, { clusterId, generation, node: self.node }, start);
       this.#ports.log.info('etcd was restarted: it trusts other authorities');
     }
-    await engineReady(administration, own, folder);
+    await etcdReady(administration, own, folder);
     return true;
   }
 

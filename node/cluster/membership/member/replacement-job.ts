@@ -32,7 +32,7 @@ export interface ReplacementPorts {
   nowMs(): number;
 }
 
-export class ReplacementChore {
+export class ReplacementJob {
   readonly #ports: ReplacementPorts;
   /** Since when the member that goes gives no answer, as seen here; null: it does. */
   #silentSinceMs: number | null = null;
@@ -44,24 +44,24 @@ export class ReplacementChore {
   /** Rejects with the errors of the log and the engine; what could not be done is done at a later look. */
   async look(): Promise<void> {
     const { node, ledger, leads, seen } = this.#ports;
-    const asked = (await this.#asked()).begun;
-    const isOurs = asked !== null && asked.withoutDrain !== null && asked.node !== node;
+    const request = (await this.#asked()).begun;
+    const isOurs = request !== null && request.withoutDrain !== null && request.node !== node;
     // One lock for each: whoever holds one may be the next to go, and then does nothing.
-    if (!isOurs || !(await leads(`${JOB}/${asked.node}`))) {
+    if (!isOurs || !(await leads(`${JOB}/${request.node}`))) {
       this.#silentSinceMs = null;
       return;
     }
     const cluster = await seen();
-    const { begun, reason } = await this.#asked(); // To see can take seconds: it may have been called off.
-    if (begun?.at !== asked.at) return;
-    const isGone = this.#isGone(cluster, begun);
-    const { now } = replacementProgress(cluster, begun);
+    const { begun: started, reason } = await this.#asked(); // To see can take seconds: it may have been called off.
+    if (started?.at !== request.at) return;
+    const isGone = this.#isGone(cluster, started);
+    const { now } = replacementProgress(cluster, started);
     const atMs = Date.now();
-    const command = this.#next(now, begun, isGone, atMs);
+    const command = this.#next(now, started, isGone, atMs);
     if (command === null) return;
     const meta: CommandMeta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs };
     if (command === 'end') {
-      const end = { type: 'EndReplacement', node: begun.node, at: atMs } as const;
+      const end = { type: 'EndReplacement', node: started.node, at: atMs } as const;
       await execute(ledger, replacementDecider, REPLACEMENT_STREAM, end, meta);
     } else {
       await this.#change(command, meta);

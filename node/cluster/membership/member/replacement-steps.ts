@@ -79,12 +79,14 @@ function isSpare(member: SeenMember, lost: string): boolean {
 }
 
 /** How far a replacement is that began as `begun`. */
-export function replacementProgress(cluster: SeenCluster, begun: Replacement): ReplacementProgress {
-  const isThere = cluster.members.some(({ node }) => node === begun.node);
-  const newcomer = cluster.members.find((member) => !begun.known.includes(member.node) && !isWitness(member));
-  if (!isThere) return afterRemoval(cluster, begun, newcomer !== undefined);
-  const planned = replacementPlan(cluster, begun);
-  if (isWitness(begun)) return { ...planned, at: outOf(planned), now: { stage: 'remove' } };
+export function replacementProgress(cluster: SeenCluster, started: Replacement): ReplacementProgress {
+  const exists = cluster.members.some(({ node }) => node === started.node);
+  const newcomer = cluster.members.find(
+    (member) => !started.known.includes(member.node) && !isWitness(member),
+  );
+  if (!exists) return afterRemoval(cluster, started, newcomer !== undefined);
+  const planned = replacementPlan(cluster, started);
+  if (isWitness(started)) return { ...planned, at: outOf(planned), now: { stage: 'remove' } };
   const plan = newcomer ? { steps: NEW_GATEWAY, spare: '' } : planned;
   const missing = plan.spare === '' ? missingOf(newcomer) : null;
   if (missing) return { ...plan, at: 0, now: missing };
@@ -94,26 +96,26 @@ export function replacementProgress(cluster: SeenCluster, begun: Replacement): R
 /** The same as the management shows it. */
 export function replacementRow(
   cluster: SeenCluster,
-  begun: Replacement & { readonly reason: string },
+  started: Replacement & { readonly reason: string },
 ): ReplacementRow {
-  const { node, name, role, reason, at: sinceMs } = begun;
-  return { node, name, role, reason, sinceMs, ...replacementProgress(cluster, begun) };
+  const { node, name, role, reason, at: sinceMs } = started;
+  return { node, name, role, reason, sinceMs, ...replacementProgress(cluster, started) };
 }
 
 const isWitness = ({ role }: Pick<SeenMember, 'role'>): boolean => role === 'witness';
 const outOf = ({ steps }: ReplacementPlan): number => Math.max(0, steps.indexOf('out'));
 
-function afterRemoval(cluster: SeenCluster, begun: Replacement, hasJoined: boolean): ReplacementProgress {
+function afterRemoval(cluster: SeenCluster, started: Replacement, hasJoined: boolean): ReplacementProgress {
   const hasWitness = cluster.members.some(isWitness);
-  const isFree = isWitness(begun) && !hasWitness && votersOf(cluster) < begun.voters;
+  const isFree = isWitness(started) && !hasWitness && votersOf(cluster) < started.voters;
   if (isFree) {
     const left = voting(cluster, votersOf(cluster));
     const now = left ?? { stage: 'token', joins: 'witness' };
     return { steps: NEW_WITNESS, spare: '', at: left ? 0 : 1, now };
   }
-  const isNewWitness = isWitness(begun) && hasWitness;
+  const isNewWitness = isWitness(started) && hasWitness;
   const steps = isNewWitness ? NEW_WITNESS : hasJoined ? NEW_GATEWAY : SPARE_GATEWAY;
-  const left = voting(cluster, begun.voters);
+  const left = voting(cluster, started.voters);
   return { steps, spare: '', at: left ? steps.length - 1 : steps.length, now: left ?? { stage: 'done' } };
 }
 
@@ -129,9 +131,9 @@ function missingOf(comer: SeenMember | undefined): ReplacementStage | null {
 function voting(cluster: SeenCluster, count: number): ReplacementStage | null {
   const { mode, members, writable, reason, settling } = cluster;
   // A gateway that does not vote sees no members of the engine; then the roles must do.
-  const isThere = (member: SeenMember): boolean =>
+  const exists = (member: SeenMember): boolean =>
     votes(member) && (mode === 'client' || (member.engine?.state === 'voter' && member.engine.answers));
-  const there = members.filter(isThere).length;
+  const there = members.filter(exists).length;
   const waitsFor = settling !== '' || writable ? settling : reason;
   if (waitsFor === '' && there >= count && votersOf(cluster) >= count) return null;
   return { stage: 'votes', there, count, waitsFor };

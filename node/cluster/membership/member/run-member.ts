@@ -13,16 +13,16 @@ import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts
 import { type ClusterFile, knownMemberOf, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import {
   credentialsOf,
-  engineEndpoints,
+  etcdEndpoints,
   memberQuorum,
   quorumAccess,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { engineHasData, startOwnEngine } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { keepSpools } from '#node/cluster/membership/generation/known-spools.ts';
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { settleAside } from '#node/cluster/membership/generation/settle-aside.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { askDrain } from '#node/cluster/shadow/drain-protocol.ts';
+import { requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -32,13 +32,13 @@ import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import { formatReached, readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import { ExternalChores } from './external-etcd-jobs.ts';
+import { ExternalEtcdJobs } from './external-etcd-jobs.ts';
 import { memberAdministration } from './member-administration.ts';
 import { memberCluster } from './member-cluster.ts';
 import { caughtUp, localLog, peerLog, refuseOtherKey } from './member-log.ts';
-import { MembershipChores } from './membership-jobs.ts';
-import { tellOwnAddress } from './publish-address.ts';
-import { Steward } from './reconciler.ts';
+import { MembershipJobs } from './membership-jobs.ts';
+import { publishOwnAddress } from './publish-address.ts';
+import { Reconciler } from './reconciler.ts';
 import { seenCluster } from './seen-members.ts';
 
 const POLL_MS = 5000; // A machine that was cut off finds the others within it; one that was moved is found by them.
@@ -55,7 +55,7 @@ export interface MemberStart {
 
 export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   const { context, identity, ring, client, reopen } = start;
-  const { settings, layout, log: told } = context;
+  const { settings, layout, log: logger } = context;
   let file = start.file;
   const save = (next: ClusterFile): void => {
     file = next;
@@ -90,7 +90,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   });
   onFormat = () => void reopenIfNewer();
   onFormat(); // Events come while it opens, too.
-  await caughtUp(log, BigInt(file.admittedAt), told, stop.signal);
+  await caughtUp(log, BigInt(file.admittedAt), logger, stop.signal);
   refuseOtherKey(identity, ring);
   const cluster = await memberCluster({
     quorum,
@@ -109,10 +109,10 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     if (file.removed !== '' || engineShape(file, ring).key !== opened.key) reopen();
   };
   const keys = keysClient(layout);
-  const steward = new Steward({
+  const reconciler = new Reconciler({
     settings,
     layout,
-    log: told,
+    log: logger,
     keys,
     gateways: ring.gateways,
     keyRing: ring.ring,
@@ -125,31 +125,31 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     },
     ledger,
   });
-  const chores =
+  const jobs =
     file.engine === 'external'
-      ? new ExternalChores({
-          ...{ settings, quorum, log: told, clusterId: file.clusterId, keys: ring.ring },
+      ? new ExternalEtcdJobs({
+          ...{ settings, quorum, log: logger, clusterId: file.clusterId, keys: ring.ring },
           gateways: ring.gateways,
           leads: (job) => cluster.leads(job),
           endLease: (of) => cluster.endLease(of),
         })
       : null;
   const administration = memberAdministration({
-    ...{ quorum, ledger, log, keys, steward, cluster, client, reopen },
+    ...{ quorum, ledger, log, keys, reconciler, cluster, client, reopen },
     settings,
     keyRing: ring.ring,
     gateways: ring.gateways,
     file: () => file,
     save,
   });
-  const membership = new MembershipChores({
-    ...{ ledger, log: told, gateways: ring.gateways, node: file.node },
-    drained: () => askDrain(client, file.node),
+  const membership = new MembershipJobs({
+    ...{ ledger, log: logger, gateways: ring.gateways, node: file.node },
+    drained: () => requestDrain(client, file.node),
     seen: async () => seenCluster(await cluster.view(), log.status(), await administration.details()),
     leads: (job) => cluster.leads(job),
   });
   const settled = settlePending().catch((error: Error) => {
-    told.error({ error: error.message }, 'what the new generation still asks for was not recorded');
+    logger.error({ error: error.message }, 'what the new generation still asks for was not recorded');
     if (!stop.signal.aborted) reopen();
   });
   const looking = setInterval(() => void lookForNewer(), POLL_MS);
@@ -163,10 +163,10 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
       onMembers = () => {};
       stop.abort();
       clearInterval(looking);
-      await chores?.close();
+      await jobs?.close();
       // Nobody answers without a majority, and what asks would be waited for.
       if (!log.status().writable) quorum.close();
-      await Promise.all([steward.close(), membership.close()]);
+      await Promise.all([reconciler.close(), membership.close()]);
       await cluster.close();
       await log.close();
       await settled;
@@ -180,13 +180,13 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   async function settlePending(): Promise<void> {
     if (file.pending) await recordGeneration();
     onMembers();
-    steward.start();
+    reconciler.start();
     membership.start();
     if (!file.aside) return;
     const openOld = (folder: string) => localLog(folder, identity);
     const events = await settleAside({ ledger, log, openOld, nowMs: Date.now }, file.aside);
     if (events > 0)
-      told.warn({ events, folder: file.aside.folder }, 'events of an older generation are kept apart');
+      logger.warn({ events, folder: file.aside.folder }, 'events of an older generation are kept apart');
     save({ ...file, aside: null });
   }
 
@@ -195,7 +195,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     if (!pending || !recovering) return;
     const { from, authorities, atMs } = pending;
     const { dead, actor, reason } = recovering;
-    await caughtUp(log, BigInt(from), told, stop.signal);
+    await caughtUp(log, BigInt(from), logger, stop.signal);
     const command = {
       type: 'StartGeneration',
       generation,
@@ -217,7 +217,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
 
   async function lookForNewer(): Promise<void> {
     if (log.status().writable) {
-      await tellAddress();
+      await publishAddress();
       // The voter of a pair is a majority by itself, also after the standby has gone on without it.
       const { members } = await cluster.view();
       if (file.pending || members.every(({ alive, role }) => alive || role === 'witness')) return;
@@ -225,12 +225,13 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     if ((await newerGeneration(client, file)) && !stop.signal.aborted) reopen();
   }
 
-  async function tellAddress(): Promise<void> {
+  async function publishAddress(): Promise<void> {
     const known = ring.gateways.members.find(({ node }) => node === file.node);
     try {
-      if (await tellOwnAddress(ledger, settings, known, Date.now())) told.info({}, 'a new address is told');
+      if (await publishOwnAddress(ledger, settings, known, Date.now()))
+        logger.info({}, 'a new address is told');
     } catch (error) {
-      told.warn({ error: (error as Error).message }, 'the new address of this gateway is not told yet');
+      logger.warn({ error: (error as Error).message }, 'the new address of this gateway is not told yet');
     }
   }
 }
@@ -240,7 +241,7 @@ function engineShape(file: ClusterFile, { gateways }: ClusterKeyRing) {
   const members = tells(gateways, file) ? gateways.members : file.members;
   const role = members.find(({ node }) => node === file.node)?.role ?? 'gateway';
   const mode: 'voter' | 'client' = role === 'voter' ? 'voter' : 'client';
-  const endpoints = engineEndpoints({ node: file.node, members: members.map(knownMemberOf) });
+  const endpoints = etcdEndpoints({ node: file.node, members: members.map(knownMemberOf) });
   const standby = members.find((member) => member.role === 'standby')?.node ?? null;
   const waits = mode === 'voter' ? standby : null;
   return { role, mode, endpoints, standby: waits, key: [role, waits, ...endpoints].join(' ') };
@@ -263,10 +264,10 @@ function withMembers(file: ClusterFile, { gateways }: ClusterKeyRing): ClusterFi
 /** A voter's own member runs before the log is opened: alone it is the quorum. */
 async function startIfVoter({ settings, layout, log }: ProcessContext, file: ClusterFile): Promise<void> {
   const self = file.members.find(({ node }) => node === file.node);
-  if (self?.role !== 'voter' || !engineHasData(layout, file.generation)) return;
+  if (self?.role !== 'voter' || !etcdHasData(layout, file.generation)) return;
   try {
     const members = [{ name: self.node, peerUrl: self.etcdPeer }];
-    await startOwnEngine({ settings, layout }, file, { state: 'existing', members });
+    await startLocalEtcd({ settings, layout }, file, { state: 'existing', members });
   } catch (error) {
     log.error({ error: (error as Error).message }, 'the own member of the engine does not start');
   }
@@ -278,7 +279,7 @@ async function fillEngine(
   identity: LedgerIdentity,
   file: ClusterFile,
 ): Promise<ClusterFile> {
-  const { layout, log: told } = context;
+  const { layout, log: logger } = context;
   const { clusterId, generation } = file;
   const log = await localLog(layout.ledger, identity);
   const head = await log.head();
@@ -286,12 +287,12 @@ async function fillEngine(
   const root =
     file.engine === 'external'
       ? memberQuorum(context, file, [])
-      : quorumAccess(layout, file, engineEndpoints(file), 'etcd-root');
+      : quorumAccess(layout, file, etcdEndpoints(file), 'etcd-root');
   try {
     await formLog(root, { clusterId, generation }, head);
   } finally {
     root.close();
   }
-  told.info({ generation, head: String(head.position) }, 'the engine goes on from this log');
+  logger.info({ generation, head: String(head.position) }, 'the engine goes on from this log');
   return { ...file, forming: false };
 }

@@ -1,13 +1,13 @@
 /** The members of the cluster as they are now, out of the ledger's view, the log and the engine. Pure. */
 import type { LogStatus } from '#consensus/event-log.ts';
-import type { ClusterDetails, EngineMember } from '#node/cluster/administration/port.ts';
+import type { ClusterDetails, EtcdMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 export interface ClusterFacts {
   readonly view: ClusterView;
   readonly log: LogStatus;
   /** Empty on a gateway that does not vote. */
-  readonly engine: readonly EngineMember[];
+  readonly engine: readonly EtcdMember[];
 }
 
 export interface SeenMember extends Pick<ClusterMember, 'node' | 'name' | 'role'> {
@@ -15,7 +15,7 @@ export interface SeenMember extends Pick<ClusterMember, 'node' | 'name' | 'role'
   readonly alive: boolean | null;
   /** How many events it lacks by its own word; null when it has told nothing. */
   readonly behind: number | null;
-  readonly engine: Omit<EngineMember, 'node'> | null;
+  readonly engine: Omit<EtcdMember, 'node'> | null;
 }
 
 /** What is seen of the cluster. */

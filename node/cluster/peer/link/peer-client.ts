@@ -132,11 +132,11 @@ export async function exchange(
     stream.close(constants.NGHTTP2_CANCEL);
   }, timeoutMs);
   try {
-    const answer = answerOf(stream);
+    const response = answerOf(stream);
     const sent = send(stream, body);
     // An answer may come before all is sent (refused); then the rest of the body does not matter.
     sent.catch(() => {});
-    return await answer;
+    return await response;
   } catch (error) {
     if (timedOut) throw new PeerError('timeout', `no answer within ${timeoutMs} ms`);
     throw new PeerError('unreachable', (error as Error).message);
@@ -153,7 +153,7 @@ async function send(stream: ClientHttp2Stream, body: Uint8Array | Readable | und
 
 function answerOf(stream: ClientHttp2Stream): Promise<PeerResponse> {
   return new Promise((resolve, reject) => {
-    const pieces: Buffer[] = [];
+    const chunks: Buffer[] = [];
     let bytes = 0;
     let status = 0;
     let headers: Record<string, string> = {};
@@ -161,14 +161,14 @@ function answerOf(stream: ClientHttp2Stream): Promise<PeerResponse> {
       status = Number(got[':status']);
       headers = Object.fromEntries(Object.entries(got).map(([name, value]) => [name, String(value)]));
     });
-    stream.on('data', (piece: Buffer) => {
-      bytes += piece.length;
+    stream.on('data', (chunk: Buffer) => {
+      bytes += chunk.length;
       if (bytes > ANSWER_BYTES_MAX) stream.destroy(new Error('the answer is too long'));
-      else pieces.push(piece);
+      else chunks.push(chunk);
     });
     stream.on('end', () => {
       if (status === 0) reject(new Error('the connection was closed'));
-      else resolve({ status, headers, body: Buffer.concat(pieces) });
+      else resolve({ status, headers, body: Buffer.concat(chunks) });
     });
     stream.on('error', reject);
     stream.on('close', () => {

@@ -12,7 +12,7 @@ export interface PeerRequest {
   readonly body: Readable;
 }
 
-export interface PeerAnswer {
+export interface PeerReply {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | AsyncIterable<Uint8Array>;
@@ -24,11 +24,11 @@ export interface PeerRoute {
   readonly prefix: string;
   /** No client certificate is needed: joining only. */
   readonly open?: true;
-  handle(request: PeerRequest): Promise<PeerAnswer>;
+  handle(request: PeerRequest): Promise<PeerReply>;
 }
 
 /** A JSON answer. */
-export function jsonAnswer(value: unknown, status = 200): PeerAnswer {
+export function jsonReply(value: unknown, status = 200): PeerReply {
   return {
     status,
     headers: { 'content-type': 'application/json' },
@@ -38,21 +38,21 @@ export function jsonAnswer(value: unknown, status = 200): PeerAnswer {
 
 /** The whole body, at most `bytesMax`; null when it is longer. */
 export async function wholeBody(body: Readable, bytesMax: number): Promise<Buffer | null> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const piece of body) {
-    bytes += (piece as Buffer).length;
+  for await (const chunk of body) {
+    bytes += (chunk as Buffer).length;
     if (bytes > bytesMax) return null;
-    pieces.push(piece as Buffer);
+    chunks.push(chunk as Buffer);
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
 /** The body as JSON; null when it is too long or none. */
 export async function jsonBody(body: Readable, bytesMax: number): Promise<unknown> {
-  const octets = await wholeBody(body, bytesMax);
+  const bytes = await wholeBody(body, bytesMax);
   try {
-    return octets && JSON.parse(octets.toString('utf8'));
+    return bytes && JSON.parse(bytes.toString('utf8'));
   } catch {
     return null;
   }

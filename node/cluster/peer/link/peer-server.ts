@@ -17,7 +17,7 @@ import { pipeline } from 'node:stream/promises';
 import { createSecureContext, type TLSSocket } from 'node:tls';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { nodeOf } from './peer-identity.ts';
-import type { PeerAnswer, PeerRoute } from './peer-route.ts';
+import type { PeerReply, PeerRoute } from './peer-route.ts';
 import { issuerAmong } from './trusted-authorities.ts';
 
 /** Node's default of 10 MB kills large parallel PUTs with ENHANCE_YOUR_CALM. */
@@ -121,16 +121,16 @@ async function serve(
     const [prefix = '', ...path] = url.pathname.slice(1).split('/').map(decodeURIComponent);
     const route = routes.find((r) => r.prefix === prefix && r.method === request.method);
     const from = route?.open ? '' : memberOf(request, options);
-    if (from === null) return await answer(response, { status: 401 });
-    if (!route) return await answer(response, { status: 404 });
+    if (from === null) return await reply(response, { status: 401 });
+    if (!route) return await reply(response, { status: 404 });
     const { headers } = request;
     const body: Readable = request;
-    await answer(response, await route.handle({ from, path, query: url.searchParams, headers, body }));
+    await reply(response, await route.handle({ from, path, query: url.searchParams, headers, body }));
   } catch (error) {
     if (response.stream?.destroyed) return; // The peer has gone.
     log.error({ path: request.url.split('?')[0], error: (error as Error).message }, 'peer request failed');
     if (response.headersSent) response.stream.close();
-    else await answer(response, { status: 500 }).catch(() => {});
+    else await reply(response, { status: 500 }).catch(() => {});
   }
 }
 
@@ -152,7 +152,7 @@ function memberOf(
   return node !== null && isMember(node) ? node : null;
 }
 
-async function answer(response: Http2ServerResponse, { status, headers, body }: PeerAnswer): Promise<void> {
+async function reply(response: Http2ServerResponse, { status, headers, body }: PeerReply): Promise<void> {
   response.writeHead(status, headers ?? {});
   if (body === undefined || body instanceof Uint8Array) {
     // Node has ended a 204 with its head: even an empty body would make an error, which costs its stack.

@@ -12,8 +12,8 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import { baseOf, domainAbove } from '#node/platform/fetch/directory-base.ts';
 import { filterText } from '#node/platform/fetch/filter-text.ts';
 import type {
-  DirectoryEnd,
   DirectoryEntry,
+  DirectoryResult,
   DirectorySearch,
   FetchFailure,
   FetchPort,
@@ -113,7 +113,7 @@ export async function readPeople(
   return found;
 }
 
-function entriesIn(end: DirectoryEnd): readonly DirectoryEntry[] {
+function entriesIn(end: DirectoryResult): readonly DirectoryEntry[] {
   if (end.kind !== 'ok') throw new NoAnswer(end);
   return end.entries;
 }
@@ -175,5 +175,5 @@ async function groupsOf(
  * Groups are searched in the whole domain above the people, by a reading and by a question alike, unless the user cannot get there.
  * Not after a limit, or a fault of a server that it refers to: there are groups then, and people would fall out of them.
  */
-export const isClosed = (end: DirectoryEnd): boolean =>
+export const isClosed = (end: DirectoryResult): boolean =>
   end.kind === 'failed' && CLOSED.includes(end.code ?? '') && !end.detail.includes('which it refers to');

@@ -27,7 +27,7 @@ export async function startDesk(
 ): Promise<RunningProcess> {
   const { settings, layout, log } = context;
   const spool = await partnerSpool(context, {
-    ...{ incoming: layout.deskIncoming, spare: layout.portalSpare },
+    ...{ incoming: layout.portalBackendIncoming, spare: layout.portalSpare },
     lost: 'no answer',
   });
   const { node, hostname } = settings;

@@ -6,6 +6,6 @@ import { tellReceive } from './published-file.ts';
 
 /** Gives the function that stops it. The text is a storage format, read by node/mail/receive/connection-policy/policy-file.ts. */
 export const tellDoor = (layout: Layout, models: ReadModels, log: Log): (() => void) =>
-  tellReceive(layout.receiveDoor, models, log, ({ door: { rules, limits } }) =>
+  tellReceive(layout.receiveConnectionRules, models, log, ({ door: { rules, limits } }) =>
     JSON.stringify({ v: 1, rules, limits }),
   ).stop;

@@ -10,7 +10,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { LogStatus } from '#consensus/event-log.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { serveWord } from '#node/platform/ipc/value-socket.ts';
+import { serveValue } from '#node/platform/ipc/value-socket.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -40,7 +40,7 @@ export async function tellPolicyUntil(
   };
   void look().catch(complain);
   const respond = (): Promise<string> => refreshPolicy().then(() => String(untilMs));
-  const socket = await serveWord(policyUntilSocket, respond, complain);
+  const socket = await serveValue(policyUntilSocket, respond, complain);
   const timer = setInterval(() => void look().catch(complain), POLL_MS);
   return () => {
     stopped = true;

@@ -9,7 +9,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { forgetDone } from '#node/cluster/shadow/done-recipients.ts';
-import { newsClient } from '#node/cluster/shadow/progress-client.ts';
+import { progressClient } from '#node/cluster/shadow/progress-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
 import type { MailReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -30,7 +30,7 @@ export function endMail(layout: Layout, spares: SpareKeeper, log: Log): EndMail 
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
   const isCopied = (): boolean => (policy.current()?.shadow ?? 'off') !== 'off';
-  const news = newsClient(layout, isCopied);
+  const news = progressClient(layout, isCopied);
 
   async function keep({ spoolId, path }: SpooledJob): Promise<void> {
     const kept = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);

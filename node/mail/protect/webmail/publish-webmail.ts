@@ -9,7 +9,7 @@ import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { readIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
@@ -36,8 +36,8 @@ export function publishWebmail({ layout, models, keys, pdfKeys, log }: Ports): (
     const servers = models.webmail.servers();
     // Who never had one needs no file.
     if (servers.length === 0 && !existsSync(layout.queueWebmail)) return;
-    const spoolKey = readIfThere(layout.spoolPublicKey);
-    const sealedTo = readIfThere(layout.queuePublicKey);
+    const spoolKey = readIfExists(layout.spoolPublicKey);
+    const sealedTo = readIfExists(layout.queuePublicKey);
     if (!spoolKey || !sealedTo) return; // They are still being made.
     const keysNow = Buffer.concat([spoolKey, sealedTo]).toString('base64');
     if (position === models.position && published?.startsWith(keysNow)) return;

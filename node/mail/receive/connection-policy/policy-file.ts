@@ -10,7 +10,7 @@ import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { toldFile } from '#node/platform/files/published-file.ts';
+import { publishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 /** Rules and limits were checked when they were set: nothing here may refuse what an older version took. */
@@ -35,7 +35,11 @@ export interface Door {
   isUnreadable(): boolean;
 }
 
-export function doorFrom({ receiveDoor }: Pick<Layout, 'receiveDoor'>, settings: Settings, log: Log): Door {
+export function doorFrom(
+  { receiveConnectionRules: receiveDoor }: Pick<Layout, 'receiveConnectionRules'>,
+  settings: Settings,
+  log: Log,
+): Door {
   const without: ToldDoor = { ruleFor: null, limits: {}, settings };
   const read = (text: string): ToldDoor => {
     const { rules, limits } = doorFile.parse(JSON.parse(text));
@@ -44,7 +48,7 @@ export function doorFrom({ receiveDoor }: Pick<Layout, 'receiveDoor'>, settings:
     return { ruleFor, limits, settings: { ...settings, receive: { ...settings.receive, ...numbers } } };
   };
   let isUnreadable = false;
-  const told = toldFile(
+  const told = publishedFile(
     receiveDoor,
     (text) => {
       isUnreadable = true; // Until it was read.

@@ -5,7 +5,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const TOO_OLD = /unsupported protocol|version too low|wrong version|no shared cipher|no protocols|legacy/i;
@@ -63,7 +63,7 @@ export interface MarkDevices {
 }
 
 export function markDevices(path: string, log: Log): MarkDevices {
-  const marks = marksIn(readTextIfThere(path)) ?? { v: 1, devices: {}, refused: [] };
+  const marks = marksIn(readTextIfExists(path)) ?? { v: 1, devices: {}, refused: [] };
   let timer: NodeJS.Timeout | null = null;
   const write = (): void => {
     timer = null;

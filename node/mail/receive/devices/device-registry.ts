@@ -5,7 +5,7 @@ import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
 import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
 import { readVerifier, type ScramVerifier } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
-import { toldFile } from '#node/platform/files/published-file.ts';
+import { publishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { trustAuthorities } from './client-certificate.ts';
 
@@ -70,7 +70,7 @@ interface Told {
 const NOBODY: Told = { devices: new Map(), withCertificates: [], withAddresses: [] };
 
 export function toldDevices(path: string, log: Log): ToldDevices {
-  const file = toldFile(path, read, log);
+  const file = publishedFile(path, read, log);
   const current = (): Told => file() ?? NOBODY;
   const hasEnded = ({ endsAtMs }: ToldDevice): boolean => endsAtMs !== null && Date.now() >= endsAtMs;
   const isThere = (device: ToldDevice, peer: string): boolean =>

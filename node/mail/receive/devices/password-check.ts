@@ -6,10 +6,10 @@
  * a key of this process, and costs nothing the next time, also while somebody else there guesses.
  */
 import { randomBytes } from 'node:crypto';
-import { lockOut, networkOf } from '#node/platform/auth/lockout.ts';
+import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
 import {
   hmac,
-  passwordFits,
+  passwordMatches,
   ROUNDS,
   SALT_BYTES,
   type ScramVerifier,
@@ -42,7 +42,7 @@ export function passwordCheck(
   devices: ToldDevices,
   usualPeer: (device: string) => string | null,
 ): PasswordCheck {
-  const guard = lockOut();
+  const guard = createLockout();
   const secret = randomBytes(32);
   /** Digests of what was right: device, network, password. Without a password: something was, there. */
   const right = new Set<string>();
@@ -80,7 +80,7 @@ export function passwordCheck(
     peer: string,
   ): Promise<Checked> {
     for (const verifier of verifiers.length > 0 ? verifiers : [NOBODYS]) {
-      if ((await inTurn(() => passwordFits(password, verifier))) && device)
+      if ((await inTurn(() => passwordMatches(password, verifier))) && device)
         return succeeded(device, peer, password);
     }
     return 'wrong';

@@ -1,17 +1,17 @@
 /** Queues what follows a mail once it is there, as the word to the owner of a mailbox that it has arrived. */
 
+import type { ProgressClient } from '#node/cluster/shadow/progress-client.ts';
+import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
-import { type Answer } from '#node/mail/smtp-client/delivery-result.ts';
-import { type FollowingMail } from '#node/storage/queue/queue-header.ts';
-import { type Log } from '#node/platform/runtime/log.ts';
-import { type NewsClient } from '#node/cluster/shadow/progress-client.ts';
-import { type Round } from './attempt.ts';
+import type { Round } from './attempt.ts';
 
 export interface FollowPorts {
   /** Durable when it resolves. Rejects with `QueueWriteError`. */
   readonly follow: (mails: readonly FollowingMail[]) => Promise<void>;
   /** For the copy on another gateway. */
-  readonly news: Pick<NewsClient, 'tell'>;
+  readonly news: Pick<ProgressClient, 'tell'>;
   readonly now: () => number;
   readonly log: Log;
 }

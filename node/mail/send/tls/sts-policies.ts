@@ -7,7 +7,7 @@
  */
 
 import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import type { FetchResult } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type KeptPolicy, keptPolicies } from './sts-policy-store.ts';
 
@@ -22,7 +22,7 @@ export interface StsPorts {
   /** TXT records of a name. Rejects as `dns.resolveTxt` does. */
   readonly txt: (name: string) => Promise<string[][]>;
   /** Over HTTPS with a verified certificate, no redirect followed. */
-  readonly get: (url: string) => Promise<FetchEnd>;
+  readonly get: (url: string) => Promise<FetchResult>;
   /** File in which policies outlive a restart. */
   readonly path: string;
   readonly now: () => number;
@@ -102,7 +102,7 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
   };
 }
 
-function faultTypeOf(end: FetchEnd): string {
+function faultTypeOf(end: FetchResult): string {
   if (end.kind === 'ok') return 'sts-policy-invalid';
   const isCertificate = /certificate|self.signed|altname/i.test(end.detail);
   return isCertificate ? 'sts-webpki-invalid' : 'sts-policy-fetch-error';

@@ -10,7 +10,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import type { News } from '#node/partners/webmail/protocol/news.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
 import { NO_WEBMAIL, type WebmailServerState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
@@ -56,7 +56,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
   const servers = new Map<string, Server>();
   const states = new Map<string, Omit<WebmailServerState, 'behindSinceMs'>>();
   let refusedPosts = 0;
-  let written = readTextIfThere(layout.webmailState) ?? '';
+  let written = readTextIfExists(layout.webmailState) ?? '';
   const copies = copier({ gateway, now, onChange: () => write(), log });
   const stopping = new Set<Promise<void>>();
 

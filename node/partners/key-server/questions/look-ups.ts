@@ -6,11 +6,11 @@
  * more, and it is counted before it is asked: many at once gain nothing, and a refusal does not depend on the address.
  */
 
-import { Allowance } from './allowance.ts';
+import { setTimeout as wait } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
 import { networkOf } from '#node/platform/auth/lockout.ts';
-import { setTimeout as wait } from 'node:timers/promises';
-import { type PublicKeysPort } from './port.ts';
+import { Allowance } from './allowance.ts';
+import type { PublicKeysPort } from './port.ts';
 
 /**
  * A partner's gateway that sends a letter to 200 of our people asks for all of them, each by several ways. Later one a second:

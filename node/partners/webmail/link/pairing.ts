@@ -10,7 +10,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const SECRET_BYTES = 32;
@@ -60,11 +60,11 @@ export function newToken(
 
 export function openPairing(folder: string, nowMs: () => number): Pairing {
   const path = join(folder, 'owner.json');
-  const text = readTextIfThere(path);
+  const text = readTextIfExists(path);
   let known: Owner | null = text === null ? null : ownerSchema.parse(JSON.parse(text));
 
   function opened(secret: string): z.infer<typeof tokenSchema> | null {
-    const open = readTextIfThere(tokenFile(folder));
+    const open = readTextIfExists(tokenFile(folder));
     const token = open === null ? null : tokenSchema.parse(JSON.parse(open));
     if (!token || nowMs() > token.untilMs) return null;
     const [given, wanted] = [digestOf(secret), token.secretSha256].map((one) => Buffer.from(one)) as [

@@ -8,7 +8,7 @@ import {
   type SecondFactor,
 } from '#node/partners/webmail/second-factor/second-factor.ts';
 import { newPasskey, placeOf } from '#node/platform/auth/passkey.ts';
-import { pictureOf } from '#node/platform/auth/qr-code.ts';
+import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
 import { formOf, type Session } from './session.ts';
@@ -73,7 +73,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
   ): Promise<FastifyReply> {
     const frame = session.frame(request, 'account/app');
     const issuer = frame.look.organisation || placeOf(start.shared.url).rpId;
-    const picture = await pictureOf(totpUri(secret, issuer, session.start.address));
+    const picture = await qrCodeImage(totpUri(secret, issuer, session.start.address));
     return reply
       .code(isWrong ? 422 : 200)
       .type(HTML)

@@ -8,7 +8,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const DELAY_FIRST_MS = 2_000;
@@ -147,7 +147,7 @@ export function failedSignIns(path: string): FailedSignIns {
 /** A file that was damaged locks nobody out. */
 function readFailures(path: string): Failures {
   try {
-    const text = readTextIfThere(path);
+    const text = readTextIfExists(path);
     if (text) return failuresSchema.parse(JSON.parse(text));
   } catch {}
   return { failures: [], right: {} };

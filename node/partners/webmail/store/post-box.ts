@@ -6,7 +6,7 @@
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
@@ -61,7 +61,7 @@ export function openPostBox(folder: string, nowMs: () => number = () => performa
         })),
     fetch(name, gateway) {
       if (!NAME.test(name) || !isThere(name)) return null;
-      const holder = readTextIfThere(holderOf(name));
+      const holder = readTextIfExists(holderOf(name));
       if (holder === gateway) return at(name);
       if (holder !== null && nowMs() - (heardMs.get(holder) ?? beganMs) < SILENT_MS) return null;
       writeDurable(holderOf(name), gateway);

@@ -6,7 +6,7 @@ import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.t
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { serverSignIn } from '#node/pki/keys/server-sign-in.ts';
-import type { ExchangeEnd } from '#node/platform/fetch/port.ts';
+import type { ExchangeResult } from '#node/platform/fetch/port.ts';
 import type { Connector, ConnectorPorts, IssuerAnswer } from './connector.ts';
 import { keyIn } from './est-attributes.ts';
 import { type Exchanged, retryAfter, shortLine } from './http-answer.ts';
@@ -15,7 +15,7 @@ const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a dire
 const ANSWER_BYTES_MAX = 1024 * 1024; // All certificates of an authority with a long history.
 const LATER_MS = 3_600_000; // For a server that does not say when (it must).
 
-type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeEnd>;
+type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeResult>;
 
 const ask: Connector['ask'] = async (ports, issuer, { request, renews, resume }) => {
   const exchange = await exchanger(ports, issuer);
@@ -75,7 +75,7 @@ function addressOf(written: string): string | null {
 export const est: Connector = { addressOf, wantedKey, ask };
 
 async function answerOf(
-  end: ExchangeEnd,
+  end: ExchangeResult,
   operation: string,
   { nowMs }: ConnectorPorts,
   exchange: Exchange,

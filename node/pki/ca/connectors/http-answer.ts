@@ -1,8 +1,8 @@
 /** What the answers of all servers above HTTP have in common: when to come back, a line for operators. */
-import type { ExchangeEnd } from '#node/platform/fetch/port.ts';
+import type { ExchangeResult } from '#node/platform/fetch/port.ts';
 import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 
-export type Exchanged = Extract<ExchangeEnd, { kind: 'ok' }>;
+export type Exchanged = Extract<ExchangeResult, { kind: 'ok' }>;
 
 const WORDS_MAX = 200;
 

@@ -9,7 +9,7 @@ import { randomBytes, scryptSync } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 export type PinSource = { readonly credential?: string | undefined; readonly file?: string | undefined };
@@ -49,7 +49,7 @@ const REFUSED_MAX = 20;
 export function refusedPins(path: string): RefusedPins {
   const mark = (pin: string, salt: string): string =>
     `${salt} ${scryptSync(pin, Buffer.from(salt, 'hex'), 1).toString('hex')}`;
-  const lines = (): string[] => (readTextIfThere(path) ?? '').split('\n').filter((line) => line !== '');
+  const lines = (): string[] => (readTextIfExists(path) ?? '').split('\n').filter((line) => line !== '');
   const isMarked = (pin: string): boolean => lines().some((line) => mark(pin, line.split(' ')[0]!) === line);
   /** Each mail that waits for the token asks, and the hash is slow. */
   const known = new Set<string>();

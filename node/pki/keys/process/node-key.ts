@@ -8,7 +8,7 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import { readIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 
@@ -18,7 +18,7 @@ export const nodeKeyFile = (folder: string): string => join(folder, FILE);
 
 export function loadNodeKey(folder: string): KeyObject {
   const path = nodeKeyFile(folder);
-  const pem = readIfThere(path) ?? makeKeyFile(path);
+  const pem = readIfExists(path) ?? makeKeyFile(path);
   try {
     const key = createPrivateKey(pem);
     if (key.asymmetricKeyType !== 'x25519') throw new Error(`is a ${key.asymmetricKeyType} key`);

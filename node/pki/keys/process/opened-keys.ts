@@ -14,7 +14,7 @@ import { keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
 import { secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
-import { ProgramAwayError } from '#node/platform/runtime/lazy.ts';
+import { ModuleUnavailableError } from '#node/platform/runtime/lazy.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { readOpenPgpSecret } from './lazy-openpgp.ts';
 import { type ResidentKey, residentKey } from './resident-keys.ts';
@@ -217,7 +217,7 @@ async function openForm(form: SecretForm, secret: Buffer): Promise<OpenedKey> {
     if (form === 'openpgp') return { form, key: await readOpenPgpSecret(Uint8Array.from(secret)) };
     return { form, key: createPrivateKey({ key: secret, format: 'der', type: 'pkcs8' }) };
   } catch (error) {
-    if (error instanceof ProgramAwayError) throw error;
+    if (error instanceof ModuleUnavailableError) throw error;
     throw new KeysError('malformed', `not a private key: ${(error as Error).message}`);
   } finally {
     secret.fill(0);

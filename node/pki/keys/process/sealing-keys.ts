@@ -9,7 +9,7 @@
 import type { KeyObject } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
-import { readIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import {
   type BoxSecret,
@@ -78,7 +78,7 @@ export class SealingKeys {
     const key = this.#keys.get(this.#newest());
     if (!key) return;
     const raw = rawPublicKey(key);
-    if (!readIfThere(path)?.equals(raw)) writeDurable(path, raw, SHOWN_MODE);
+    if (!readIfExists(path)?.equals(raw)) writeDurable(path, raw, SHOWN_MODE);
   }
 
   #newest(): number {

@@ -10,7 +10,7 @@ import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, ran
 import { join } from 'node:path';
 import { z } from 'zod';
 import { ed25519PublicKey, rawEd25519, type Signer, signerOf } from '#consensus/signing.ts';
-import { readIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const KEY_FILE = 'signing.key';
@@ -34,7 +34,7 @@ export interface LedgerIdentity {
 }
 
 export function loadIdentity(folder: string, nodeName: string): LedgerIdentity {
-  const text = readIfThere(join(folder, IDENTITY_FILE));
+  const text = readIfExists(join(folder, IDENTITY_FILE));
   return text ? knownIdentity(folder, text) : newIdentity(folder, nodeName);
 }
 
@@ -83,7 +83,7 @@ function identityOf(clusterId: string, node: string, privateKey: KeyObject): Led
 
 function readKey(folder: string): KeyObject | null {
   const path = join(folder, KEY_FILE);
-  const pem = readIfThere(path);
+  const pem = readIfExists(path);
   if (!pem) return null;
   try {
     const key = createPrivateKey(pem);

@@ -18,7 +18,7 @@ describe('a stranger with access to the quorum', () => {
   let stranger: KeyValueQuorum;
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
-    const options = { timing: { ...SHORT_TIMING, patienceMs: 2000 } };
+    const options = { timing: { ...SHORT_TIMING, appendTimeoutMs: 2000 } };
     for (let i = 0; i < 3; i++) await cluster.join(options);
     for (let i = 0n; i < EVENTS; i++) await cluster.gateways[0]!.log.append([draft('a')], { expect: 'any' });
     for (const { log } of cluster.gateways) {

@@ -13,7 +13,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type MemberStart, startEnvironment, startLine } from '#consensus/etcd/command-line.ts';
+import { commandLine, type MemberStart, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
@@ -120,7 +120,7 @@ export class EtcdMembers {
   run(i: number, ...more: readonly string[]): void {
     const member = this.members[i]!;
     const log = openSync(member.log, 'a');
-    const line = [...startLine(installedVersion, member.start), ...more];
+    const line = [...commandLine(installedVersion, member.start), ...more];
     member.process = spawn('setpriv', ['--pdeathsig', 'KILL', ETCD, ...line], {
       env: { PATH: process.env.PATH, ...startEnvironment(installedVersion, process.arch) },
       stdio: ['ignore', log, log],

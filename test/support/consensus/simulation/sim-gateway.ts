@@ -19,7 +19,7 @@ export const SIM_TIMING = {
   pollMs: 400,
   lookTimeoutMs: 300,
   txnTimeoutMs: 500,
-  patienceMs: 1500,
+  appendTimeoutMs: 1500,
   backoffMsMin: 5,
   backoffMsMax: 100,
   ackMs: 500,

@@ -89,7 +89,7 @@ class Simulation {
     this.#calm = true;
     await this.#settle(nemesis.isBlocking);
     for (const { node, replica } of this.#gateways) {
-      const { told } = replica.tamper;
+      const { warning: told } = replica.tamper;
       if (nemesis.rogue === null && told !== '') throw new Error(`${node} cries wolf: ${told}`);
     }
     this.#history.check(this.#gateways.map(({ disk }) => disk.events));

@@ -8,7 +8,7 @@ import {
   billText,
   withDebianPackages,
 } from '../../../../deploy/debian/bill-of-materials.ts';
-import { partsOf } from '../../../../deploy/debian/components.ts';
+import { componentsOf } from '../../../../deploy/debian/components.ts';
 import { checkLicences, copyrightText } from '../../../../deploy/debian/licences.ts';
 import { lockfileOf, neededPackages } from '../../../../deploy/debian/lockfile.ts';
 import { putFile } from '../../../../deploy/debian/tree.ts';
@@ -37,7 +37,7 @@ function example(b: { license?: string } = { license: 'ISC' }) {
   putFile(program, 'node_modules/@x/a/LICENSE.md', 'The text of a.');
   putFile(program, 'dist/main.js', '// node/main.ts\n// node_modules/zod/v4/core.js\n');
   putFile(program, 'admin-ui/dist/licenses.md', '## react - 1.0.0 (MIT)\n');
-  return { sources, program, found: () => partsOf(program, sources) };
+  return { sources, program, found: () => componentsOf(program, sources) };
 }
 
 describe('the parts of a package', () => {

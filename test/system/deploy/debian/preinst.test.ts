@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { putFile, straighten } from '../../../../deploy/debian/tree.ts';
+import { normaliseTree, putFile } from '../../../../deploy/debian/tree.ts';
 
 const SETTINGS = 'etc/sealgate/sealgate.yaml';
 
@@ -28,7 +28,7 @@ describe('an older package', () => {
     putFile(tree, 'DEBIAN/preinst', preinst, 0o755);
     putFile(tree, SETTINGS, 'data: /var/lib/sealgate\n');
     putFile(tree, 'usr/lib/sealgate/program.sha256', `${program}\n`);
-    straighten(tree, 0);
+    normaliseTree(tree, 0);
     execFileSync('dpkg-deb', ['-Znone', '--root-owner-group', '-b', tree, `${tree}.deb`]);
     return `${tree}.deb`;
   }

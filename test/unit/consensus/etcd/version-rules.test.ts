@@ -1,10 +1,10 @@
 /** Which etcd may run, what its command line is, and which upgrade is allowed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type MemberStart, startEnvironment, startLine } from '#consensus/etcd/command-line.ts';
+import { commandLine, type MemberStart, startEnvironment } from '#consensus/etcd/command-line.ts';
 import {
-  judgeUpgrade,
-  judgeVersion,
+  checkUpgrade,
+  checkVersion,
   readEtcdVersion,
   writeEtcdVersion,
 } from '#consensus/etcd/version-rules.ts';
@@ -28,14 +28,14 @@ describe('the version of etcd', () => {
   ] as const)
     it(`is ${verdict}: ${versions.join(' ')}`, () => {
       for (const text of versions) {
-        const judged = judgeVersion(version(text));
+        const judged = checkVersion(version(text));
         assert.equal(judged.verdict, verdict, text);
         if (judged.verdict !== 'fine') assert.match(judged.reason, new RegExp(text.replaceAll('.', '\\.')));
       }
     });
 
   it('goes up one minor version at a time, to 3.6 from 3.5.26, never down', () => {
-    const judged = (from: string, to: string) => judgeUpgrade(version(from), version(to)).verdict;
+    const judged = (from: string, to: string) => checkUpgrade(version(from), version(to)).verdict;
     for (const [from, to] of [
       ['3.4.23', '3.5.33'],
       ['3.5.26', '3.6.14'],
@@ -79,7 +79,7 @@ const START: MemberStart = {
 };
 
 describe('the start line', () => {
-  const line = (text: string, start = START): string => startLine(version(text), start).join(' ');
+  const line = (text: string, start = START): string => commandLine(version(text), start).join(' ');
 
   it('names the cluster, the addresses, both authorities and the limits', () => {
     const written = line('3.5.33');

@@ -14,7 +14,9 @@ import {
 } from '../../../support/consensus/replicated/scratch-cluster.ts';
 import { all, CLUSTER, draft, openLog } from '../../../support/consensus/scratch-log.ts';
 
-const IMPATIENT = { timing: { ...SHORT_TIMING, patienceMs: 300, lookTimeoutMs: 200, txnTimeoutMs: 200 } };
+const IMPATIENT = {
+  timing: { ...SHORT_TIMING, appendTimeoutMs: 300, lookTimeoutMs: 200, txnTimeoutMs: 200 },
+};
 
 describe('gateways over one quorum', () => {
   let cluster: ScratchCluster;

@@ -1,4 +1,5 @@
 /** Procedures by which operators set up and remove their own second factors. Each change needs a recent proof, whatever the policy. */
+
 import { z } from 'zod';
 import {
   type CredentialsCommand,
@@ -9,7 +10,7 @@ import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-re
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, line, read } from '#node/admin/server/api/trpc.ts';
 import { newPasskey, placeOf } from '#node/platform/auth/passkey.ts';
-import { pictureOf } from '#node/platform/auth/qr-code.ts';
+import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
 import { isOwnAccount, ownSession } from './own-session.ts';
@@ -67,7 +68,7 @@ export const ownFactorProcedures = {
     .mutation(async ({ ctx, input }) => {
       const { parts, operator } = changing(ctx);
       const secret = newTotpSecret();
-      const picture = await pictureOf(totpUri(secret, `Sealgate ${input.host}`, operator));
+      const picture = await qrCodeImage(totpUri(secret, `Sealgate ${input.host}`, operator));
       return { secret, picture, ticket: await ticketOf(parts, 'app', { operator, secret }) };
     }),
 

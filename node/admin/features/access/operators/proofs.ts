@@ -11,7 +11,7 @@ import {
 import type { SignInMethod } from '#domain/admin/operators/session.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { seenInCluster } from '#node/admin/server/api/seen-in-cluster.ts';
-import { lockOut, networkOf } from '#node/platform/auth/lockout.ts';
+import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
 import { claimOfPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
 import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
 import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
@@ -54,9 +54,9 @@ export class Proofs {
   readonly counts = { signedIn: 0, wrong: 0, wait: 0 };
   readonly #parts: SignInParts;
   readonly #operators: OperatorsPort;
-  readonly #passwords = lockOut();
+  readonly #passwords = createLockout();
   /** Of its own: who knows the password must not be able to clear it. */
-  readonly #codes = lockOut();
+  readonly #codes = createLockout();
   /** For the time in which the log cannot be told. */
   #used: readonly string[] = [];
 

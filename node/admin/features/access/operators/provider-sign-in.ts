@@ -4,7 +4,7 @@
  */
 import type { Configuration } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
-import { lockOut, networkOf } from '#node/platform/auth/lockout.ts';
+import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
 import { type Found, operatorFor } from './bind-operator.ts';
 import type { OperatorsPort } from './operators-port.ts';
 import { discover, personOf, problemOf, wayTo } from './provider-client.ts';
@@ -43,7 +43,7 @@ export interface ProviderSignIn {
 }
 
 export function providerSignIn(parts: SignInParts, operators: OperatorsPort): ProviderSignIn {
-  const guard = lockOut();
+  const guard = createLockout();
   const configurationOf = keptDiscovery(parts);
   const failed = (error: unknown): typeof FAILED => {
     parts.log.warn({ problem: problemOf(error) }, 'sign-in at the identity provider failed');

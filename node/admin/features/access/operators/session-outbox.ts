@@ -13,7 +13,7 @@ import {
 } from '#domain/admin/operators/session.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { attempt, inTime, type SignInParts } from './sign-in-parts.ts';
 
@@ -42,7 +42,7 @@ interface Shelf {
 
 export function shelfIn(layout: Layout): Shelf {
   const path = join(layout.web, 'sessions.json');
-  return { read: () => readTextIfThere(path), write: (text) => writeDurable(path, text) };
+  return { read: () => readTextIfExists(path), write: (text) => writeDurable(path, text) };
 }
 
 export function sessionOutbox(parts: SignInParts, shelf: Shelf): SessionOutbox {

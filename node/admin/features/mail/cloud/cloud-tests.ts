@@ -10,7 +10,7 @@ import type { AskGateways } from '#node/admin/features/mail/messages/all-traces.
 import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { wayDigest } from '#node/storage/queue/cloud-file.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
@@ -49,7 +49,7 @@ export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
   /** What was changed a moment ago is known to `send` before it is tried. */
   async function published(way: string): Promise<void> {
     const untilMs = performance.now() + ANSWER_WAIT_MS;
-    const isThere = (): boolean => readTextIfThere(layout.receiveCloud)?.includes(way) ?? false;
+    const isThere = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(way) ?? false;
     while (!isThere() && performance.now() < untilMs) await wait(POLL_MS);
     await wait(SEND_LOOKS_MS);
   }

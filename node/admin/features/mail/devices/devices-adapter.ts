@@ -11,7 +11,7 @@ import { marksIn } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
 import { verifierText } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { DevicesPort } from './devices-port.ts';
 
 export function devicesPort(parts: PortParts): DevicesPort {
@@ -26,7 +26,7 @@ export function devicesPort(parts: PortParts): DevicesPort {
   };
   return {
     async state() {
-      const marks = marksIn(readTextIfThere(deviceMarksPath(layout)));
+      const marks = marksIn(readTextIfExists(deviceMarksPath(layout)));
       const { submission } = settings.receive;
       const portOf = (port: number | 'none'): number | null => (port === 'none' ? null : port);
       return {

@@ -9,7 +9,7 @@
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { meantBy } from '#node/admin/server/api/short-id.ts';
-import { ACT_THERE_MS, ASK_OTHERS_MS } from '#node/cluster/peer/others-wire.ts';
+import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
 import { fittingRows, joinedHolds } from './held-mails.ts';
 import { isHeldAct, NOT_HELD, NOT_QUEUED, type OwnWaiting, type WaitingPart } from './queue-adapter.ts';
@@ -44,7 +44,7 @@ export function allWaiting(
   gateways: OtherGateways,
   askWaiting: AskWaiting,
 ): Omit<QueuePort, 'digest' | 'setDigest'> {
-  async function askAll(question: WaitingQuestion, withinMs = ASK_OTHERS_MS) {
+  async function askAll(question: WaitingQuestion, withinMs = PEER_QUERY_TIMEOUT_MS) {
     const told = await gateways.ask((node) => askWaiting(node, JSON.stringify(question), withinMs));
     return told.map(({ node, name, answer }) => ({ node, name, answer: readAnswer(answer) }));
   }
@@ -53,7 +53,7 @@ export function allWaiting(
   async function askLists({ ask, question }: ListQuestion, usualOrder: string): Promise<Told[]> {
     const { order = usualOrder, after, ...filters } = question;
     const askFor = (node: string, wish: object): Promise<string | null> =>
-      askWaiting(node, JSON.stringify({ ask, question: { ...filters, ...wish } }), ASK_OTHERS_MS);
+      askWaiting(node, JSON.stringify({ ask, question: { ...filters, ...wish } }), PEER_QUERY_TIMEOUT_MS);
     const askedTwice = new Set<string>();
     const told = await gateways.ask(async (node) => {
       const page = await askFor(node, { order, after });
@@ -100,7 +100,7 @@ export function allWaiting(
 
   /** There, by its whole id. */
   async function askPlace({ node, gateway }: Place, question: WaitingQuestion): Promise<WaitingAnswer> {
-    const answer = readAnswer(await askWaiting(node ?? '', JSON.stringify(question), ACT_THERE_MS));
+    const answer = readAnswer(await askWaiting(node ?? '', JSON.stringify(question), PEER_ACTION_TIMEOUT_MS));
     if (answer === null)
       throw new AdminRefusal(
         'unavailable',
@@ -132,7 +132,7 @@ export function allWaiting(
       await own.recordForDomain(request, by);
       const [here, told] = await Promise.all([
         own.obeyForDomain(request, by),
-        askAll({ ask: 'domain-act', request, by }, ACT_THERE_MS),
+        askAll({ ask: 'domain-act', request, by }, PEER_ACTION_TIMEOUT_MS),
       ]);
       const results = [{ name: gateways.self().name, messages: here }];
       const silent: string[] = [];

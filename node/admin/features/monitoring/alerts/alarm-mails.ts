@@ -6,9 +6,9 @@ import { z } from 'zod';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PortParts } from '#node/admin/server/api/port-parts.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { ASK_OTHERS_MS } from '#node/cluster/peer/others-wire.ts';
+import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { type EndingMail, sendEndingMail } from '#node/mail/protect/notices/internal-notice.ts';
-import { lives } from '#node/platform/ipc/heartbeat.ts';
+import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
 const questionSchema = z.object({
@@ -33,7 +33,7 @@ export async function sendAlarmMail(parts: MailParts, mail: EndingMail): Promise
   const question = JSON.stringify({ ask: 'alarm-mail', mail });
   // One after the other: only one of them is to send it.
   for (const { answer: node } of await parts.gateways.ask(async (alive) => alive)) {
-    const text = node === null ? null : await parts.others.waiting(node, question, ASK_OTHERS_MS);
+    const text = node === null ? null : await parts.others.waiting(node, question, PEER_QUERY_TIMEOUT_MS);
     if (text !== null && (JSON.parse(text) as Answer).isQueued) return;
   }
   throw new Error(`${halt}, and no other gateway can send the mail`);
@@ -57,5 +57,5 @@ async function take(parts: MailParts, mail: EndingMail): Promise<Answer> {
 /** Why nothing leaves this gateway's queue. */
 async function haltOf({ layout }: MailParts): Promise<string | null> {
   if (readRunLevel(layout)?.level === 'stopped') return 'this gateway is stopped';
-  return (await lives(layout.sendPulseSocket)) ? null : 'the process send is down';
+  return (await isAlive(layout.sendPulseSocket)) ? null : 'the process send is down';
 }

@@ -7,7 +7,7 @@ import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import type { RestoreNote } from '#node/admin/backup/restore-backup.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { BackupProgress } from './backup-port.ts';
 import { backupStanding } from './backup-standing.ts';
 import { makeBackup } from './make-backup.ts';
@@ -119,7 +119,7 @@ class Runner {
 
   async #recordRestore(): Promise<void> {
     const { restored } = this.#parts.layout;
-    const text = readTextIfThere(restored);
+    const text = readTextIfExists(restored);
     if (text === null) return;
     const { name, atMs, withMail } = JSON.parse(text) as RestoreNote;
     const by = { ...this.#system('sealgate restore'), requestId: `restore|${name}|${atMs}` };

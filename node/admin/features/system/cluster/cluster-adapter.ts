@@ -6,7 +6,7 @@ import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-req
 import { metaOf, type PortParts, unavailable } from '#node/admin/server/api/port-parts.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import { engineProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
 import { type ExternalSettings, whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
@@ -134,7 +134,7 @@ export function clusterPort(
       throw new ClusterError('already-member', 'This gateway is a member of a cluster already.');
     }
     if (settings.cluster.external) return externalPlan(settings.cluster.external);
-    const { version, warning } = await engineProgram(settings.cluster.etcd.binary);
+    const { version, warning } = await etcdProgram(settings.cluster.etcd.binary);
     const { peerAddress, etcdClient, etcdPeer } = ownAddresses(settings);
     return [
       `etcd ${writeEtcdVersion(version)} is started on ${etcdClient} and ${etcdPeer}, detached from the gateway`,

@@ -2,7 +2,7 @@
 import type { DepartureAim } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { EngineRoom } from '#node/cluster/administration/port.ts';
+import type { EtcdStorage } from '#node/cluster/administration/port.ts';
 import type { ReplacementPlan, ReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
@@ -14,7 +14,7 @@ export interface ClusterGlance {
   readonly generation: number;
   readonly members: readonly MemberGlance[];
   /** How much of the log the engine holds, as far as it is known here. */
-  readonly room: EngineRoom | null;
+  readonly room: EtcdStorage | null;
   /** Why the own etcd does not stay up; empty: it does, or none runs here. */
   readonly engineFault: string;
 }
@@ -90,7 +90,7 @@ export interface ClusterStatus {
   readonly external: string;
   readonly members: readonly ClusterMemberRow[];
   /** How much of the log the engine holds; null on a gateway that does not vote, and while it does not answer. */
-  readonly room: EngineRoom | null;
+  readonly room: EtcdStorage | null;
   /** Sentences for operators: what is wrong now. */
   readonly warnings: readonly string[];
   /** One row for each running gateway that has messages without a second copy. */

@@ -8,7 +8,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type MachineAct, machineActsDecider, machineStream } from '#domain/admin/system/machine-acts.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts } from '#node/admin/server/api/port-parts.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
@@ -25,7 +25,7 @@ const fileOf = ({ layout }: RecordParts): string => join(layout.web, 'machine-ac
 
 /** Oldest first. */
 export const unrecordedActs = (parts: RecordParts): NotedAct[] =>
-  JSON.parse(readTextIfThere(fileOf(parts)) ?? '[]') as NotedAct[];
+  JSON.parse(readTextIfExists(fileOf(parts)) ?? '[]') as NotedAct[];
 
 /** Resolves when it is recorded, or when the log is known to need longer. */
 export async function recordAct(parts: RecordParts, act: MachineAct, by: Actor): Promise<void> {

@@ -5,7 +5,7 @@ import type { StatusPort } from '#node/admin/features/monitoring/status/status-p
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { ASK_OTHERS_MS } from '#node/cluster/peer/others-wire.ts';
+import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { isWanted } from '#node/host/supervisor/process-table.ts';
 import type { RecordParts } from './act-record.ts';
 import { actOnMachine, machineState } from './own-machine.ts';
@@ -48,7 +48,7 @@ export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
   }
 
   async function peerSince(node: string): Promise<number | null> {
-    const said = await ask(node, { ask: 'machine' }, ASK_OTHERS_MS);
+    const said = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
     return said?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
   }
 
@@ -78,7 +78,7 @@ export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
   return {
     async machines() {
       const rows = (await otherGateways()).map(async ({ node, name }) => {
-        const said = await ask(node, { ask: 'machine' }, ASK_OTHERS_MS);
+        const said = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
         return { name, isThis: false, state: said?.state ?? null };
       });
       const own = machineState(parts, status).then((state) => ({ name: settings.node, isThis: true, state }));

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { AcmeRequest, ServerName } from './server-certificates-port.ts';
 
@@ -27,7 +27,7 @@ const fileOf = (layout: Layout, server: ServerName): string =>
   join(layout.serverCertificates, `${server}.acme.json`);
 
 export const standingOrder = (layout: Layout, server: ServerName): StandingOrder | null =>
-  JSON.parse(readTextIfThere(fileOf(layout, server)) ?? 'null') as StandingOrder | null;
+  JSON.parse(readTextIfExists(fileOf(layout, server)) ?? 'null') as StandingOrder | null;
 
 /** Null: there is none any more. */
 export function keepStandingOrder(layout: Layout, server: ServerName, order: StandingOrder | null): void {

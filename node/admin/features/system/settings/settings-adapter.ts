@@ -5,7 +5,7 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, unavailable } from '#node/admin/server/api/port-parts.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
-import { draftSettings, maySettingsBeWritten, settingsFileOf } from '#node/platform/config/edit-settings.ts';
+import { canWriteSettings, draftSettings, settingsFileOf } from '#node/platform/config/edit-settings.ts';
 import { valueAt } from '#node/platform/config/load-settings.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -48,7 +48,7 @@ export function settingsPort({ settings, ledger }: PortParts, taking: TakeUp): S
       return {
         node: settings.node,
         file: settingsFileOf(settings),
-        isWritable: maySettingsBeWritten(settings),
+        isWritable: canWriteSettings(settings),
         ...inFile(settings),
         last: foldStream(settingsDecider, stored),
         isRestarting,

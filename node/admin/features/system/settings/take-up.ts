@@ -7,8 +7,8 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
 import { type RestartReport, supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import {
-  maySettingsBeWritten,
-  putBackSettings,
+  canWriteSettings,
+  restorePreviousSettings,
   type SettingsDraft,
   settingsText,
   writeSettings,
@@ -78,7 +78,7 @@ export function takeUp(parts: PortParts): TakeUp {
     const answer = await supervisor.reload({ path: draft.file, text: draft.before });
     if (answer.kind === 'units') return { kind: 'written', problem: answer.problem };
     if (answer.kind === 'refused') {
-      refusing(() => putBackSettings(settings));
+      refusing(() => restorePreviousSettings(settings));
       return putBack(answer.problem);
     }
     if (answer.undone) return putBack(problemIn(answer));
@@ -90,7 +90,7 @@ export function takeUp(parts: PortParts): TakeUp {
     async apply(draft, by, first = async () => {}) {
       if (isBusy)
         throw new AdminRefusal('not-allowed', 'Another change is being taken up. Wait for its end.');
-      if (differenceOf(draft).length > 0 && !maySettingsBeWritten(settings))
+      if (differenceOf(draft).length > 0 && !canWriteSettings(settings))
         throw new AdminRefusal('not-allowed', `The gateway may not write ${draft.file}. Change it by hand.`);
       isBusy = true;
       try {

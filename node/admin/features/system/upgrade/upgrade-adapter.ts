@@ -7,15 +7,15 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, refusal, unavailable } from '#node/admin/server/api/port-parts.ts';
 import {
   commonOffers,
-  drainWayOf,
-  inTurns,
+  drainModeOf,
   lacksVersion,
   leftOut,
   obstaclesIn,
   type Survey,
+  upgradeOrder,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
-import { UpgradeChore } from '#node/host/upgrade/upgrade-job.ts';
+import { UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { AskedUpgrade } from '#projections/upgrade.ts';
 import { byGateway, type DrainParts, drainFor, endHandOver, endOwnDrain } from './upgrade-drain.ts';
@@ -40,7 +40,7 @@ type UpgradeParts = SurveyParts & DrainParts;
 export function upgrades(parts: UpgradeParts, status: StatusPort, installer: Installer): Upgrades {
   const { models, cluster, others, settings } = parts;
   const { ownFacts, ...looks } = surveyor(parts, status, installer);
-  const chore = new UpgradeChore();
+  const chore = new UpgradeJob();
   let self: string | undefined;
 
   /** Null: it does not answer. */
@@ -122,7 +122,7 @@ function upgradePort(
       const { obstacles } = planOf(found, version, withoutDrain);
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', `The upgrade cannot begin: ${obstacles.join('; ')}.`);
-      const gateways = inTurns(found, version).map(({ node, name }) => ({ node, name }));
+      const gateways = upgradeOrder(found, version).map(({ node, name }) => ({ node, name }));
       const wish = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 };
       await record(parts, { type: 'BeginUpgrade', ...wish, at: by.atMs }, by);
     },
@@ -144,7 +144,7 @@ function planOf(survey: Survey, wanted: string | undefined, withoutDrain: boolea
   const { members } = survey;
   const offers = commonOffers(survey);
   const version = wanted ?? offers.at(-1) ?? '';
-  const turns = inTurns(survey, version);
+  const turns = upgradeOrder(survey, version);
   const lacks = version === '' ? [] : turns.map((member) => lacksVersion(member, version));
   const hasOneVoter = members.length > 1 && members.filter(votes).length === 1;
   return {
@@ -153,7 +153,7 @@ function planOf(survey: Survey, wanted: string | undefined, withoutDrain: boolea
     turns: turns.map((member) => ({
       name: member.name,
       runs: member.facts?.version ?? '',
-      drain: drainWayOf(member, survey, withoutDrain),
+      drain: drainModeOf(member, survey, withoutDrain),
       byHand: member.facts?.offers === null,
       pausesChanges: hasOneVoter && votes(member),
     })),

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
-import { type DrainWay, keepsDrained, type Upgrade } from '#domain/cluster/upgrade.ts';
+import { type DrainMode, keepsDrained, type Upgrade } from '#domain/cluster/upgrade.ts';
 import type { StatusPort } from '#node/admin/features/monitoring/status/status-port.ts';
 import { actOnMachine, machineState } from '#node/admin/features/system/host/own-machine.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -83,7 +83,7 @@ export function drainFor(parts: DrainParts, status: StatusPort, node: string) {
       : { kind: 'waits', why: 'it stops accepting mail' };
   }
 
-  return async (way: DrainWay, upgrade: Upgrade): Promise<StepOutcome> => {
+  return async (way: DrainMode, upgrade: Upgrade): Promise<StepOutcome> => {
     if (way === 'none') return DONE;
     return way === 'pause' ? pause() : handOver(upgrade);
   };

@@ -1,5 +1,5 @@
 /** A new version for all gateways, for the management: what it would do, that it is wanted, and how far it is. */
-import type { DrainWay, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts';
+import type { DrainMode, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export interface UpgradePlan {
@@ -12,7 +12,7 @@ export interface UpgradePlan {
     readonly name: string;
     /** Its version now; empty: it does not answer. */
     readonly runs: string;
-    readonly drain: DrainWay;
+    readonly drain: DrainMode;
     /** Somebody has to install the version on its machine, when its turn has come. */
     readonly byHand: boolean;
     /** It alone votes in its cluster: changes may have to wait while it restarts. */

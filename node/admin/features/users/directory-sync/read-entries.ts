@@ -8,7 +8,7 @@ import {
 import { isClosed } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { domainAbove } from '#node/platform/fetch/directory-base.ts';
-import type { DirectoryEnd, DirectoryEntry, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
+import type { DirectoryEntry, DirectoryResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { STATE_ATTRIBUTES } from './accounts.ts';
 import { withGroupsOutside } from './groups-outside.ts';
 
@@ -85,7 +85,7 @@ export async function searchGroups(
   asked: Omit<ServerRequest, 'what' | 'filter'> & { readonly entriesMax?: number },
   filter: string,
   people: readonly DirectoryEntry[],
-): Promise<DirectoryEnd> {
+): Promise<DirectoryResult> {
   const below = await searchServer(fetch, { ...asked, what: 'groups', filter });
   const domain = domainAbove(asked.base);
   if (below.kind !== 'ok' || domain === asked.base) return below;

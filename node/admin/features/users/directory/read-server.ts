@@ -3,8 +3,8 @@
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { baseOf, domainAbove } from '#node/platform/fetch/directory-base.ts';
 import type {
-  DirectoryEnd,
   DirectoryEntry,
+  DirectoryResult,
   DirectoryServer,
   FetchFailure,
   FetchPort,
@@ -86,7 +86,7 @@ export async function searchServer(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   request: ServerRequest & { /** Only so many of them. */ readonly entriesMax?: number },
   also: readonly string[] = [],
-): Promise<DirectoryEnd> {
+): Promise<DirectoryResult> {
   const { what, columns, entriesMax, follow } = request;
   const common = { ...serverOf(request), follow, entriesMax: entriesMax ?? ENTRIES_MAX };
   const base = await baseOf(request.base, common, fetch);
@@ -125,12 +125,12 @@ export async function searchCertificates(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   request: Omit<ServerRequest, 'what'>,
   also: readonly string[],
-): Promise<DirectoryEnd> {
+): Promise<DirectoryResult> {
   const common = { ...serverOf(request), follow: request.follow, entriesMax: ENTRIES_MAX };
   const base = await baseOf(request.base, common, fetch);
   if (typeof base !== 'string') return base;
   const people = request.filter.replace(/^(?!\().+/, '($&)');
-  const search = (part: string): Promise<DirectoryEnd> =>
+  const search = (part: string): Promise<DirectoryResult> =>
     fetch.searchDirectory({
       ...{ ...common, base, scope: 'sub', inPages: true },
       filter: `(&${people}(|(userCertificate=*)(userSMIMECertificate=*))${part})`,

@@ -12,7 +12,7 @@ import { after, before, describe, it } from 'node:test';
 import {
   type EtcdCommand,
   ensureEtcd,
-  lastWords,
+  lastLogLines,
   runningEtcd,
   stopEtcd,
 } from '#node/cluster/membership/etcd/etcd-process.ts';
@@ -89,10 +89,10 @@ describe('the process of a member', () => {
     await until(
       () => runningEtcd(folder2) === null,
       60_000,
-      () => lastWords(folder2),
+      () => lastLogLines(folder2),
     );
-    assert.match(lastWords(folder2), /address already in use/);
-    assert.ok(!lastWords(folder2).includes('{'));
+    assert.match(lastLogLines(folder2), /address already in use/);
+    assert.ok(!lastLogLines(folder2).includes('{'));
   });
 
   it('ends when it is asked to, and a new one is started', async () => {

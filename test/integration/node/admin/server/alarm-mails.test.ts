@@ -13,7 +13,7 @@ import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
-import { servePulse } from '#node/platform/ipc/heartbeat.ts';
+import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
@@ -32,7 +32,7 @@ async function gatewayWith(t: TestContext, ...others: { parts: WatchParts }[]) {
   const layout = layoutOf(join(real.parts.layout.root, randomUUID().slice(0, 8)));
   mkdirSync(layout.root);
   openQueueKey(layout);
-  const { close: endSend } = await servePulse(layout.sendPulseSocket, assert.ifError);
+  const { close: endSend } = await serveHeartbeat(layout.sendPulseSocket, assert.ifError);
   t.after(endSend);
   const parts: WatchParts = {
     ...{ ...real.parts, layout, leads: async () => true },

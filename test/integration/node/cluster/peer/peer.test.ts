@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { type PeerClient, type PeerError, peerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonAnswer, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonReply, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
 import { type PeerServer, type PeerTls, peerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { type ScratchAuthority, scratchAuthority } from './scratch-authority.ts';
 
@@ -25,7 +25,7 @@ const echo: PeerRoute = {
   async handle({ from, path, query, body }) {
     const sha256 = createHash('sha256');
     for await (const piece of body) sha256.update(piece as Buffer);
-    return jsonAnswer({ from, path, at: query.get('at'), sha256: sha256.digest('hex') });
+    return jsonReply({ from, path, at: query.get('at'), sha256: sha256.digest('hex') });
   },
 };
 const open: PeerRoute = {
@@ -34,7 +34,7 @@ const open: PeerRoute = {
   open: true,
   async handle({ from, body }) {
     const got = await wholeBody(body, BODY_BYTES_MAX);
-    return got ? jsonAnswer({ from, got: got.length }) : jsonAnswer({}, 413);
+    return got ? jsonReply({ from, got: got.length }) : jsonReply({}, 413);
   },
 };
 const broken: PeerRoute = {

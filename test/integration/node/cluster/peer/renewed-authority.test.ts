@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import pino from 'pino';
 import { type PeerClient, type PeerError, peerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonAnswer, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { type PeerServer, type PeerTls, peerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { nameOfAuthority } from '#node/cluster/peer/link/trusted-authorities.ts';
 import { type ScratchAuthority, scratchAuthority } from './scratch-authority.ts';
@@ -26,8 +26,8 @@ let serverTls: PeerTls;
 let server: PeerServer;
 const clients: PeerClient[] = [];
 
-const whoAmI: PeerRoute = { method: 'GET', prefix: 'me', handle: async ({ from }) => jsonAnswer({ from }) };
-const open: PeerRoute = { method: 'GET', prefix: 'open', open: true, handle: async () => jsonAnswer({}) };
+const whoAmI: PeerRoute = { method: 'GET', prefix: 'me', handle: async ({ from }) => jsonReply({ from }) };
+const open: PeerRoute = { method: 'GET', prefix: 'open', open: true, handle: async () => jsonReply({}) };
 
 function clientWith(tls: () => PeerTls): PeerClient {
   const client = peerClient({ tls, addressOf: () => `127.0.0.1:${server.port}` });

@@ -59,7 +59,7 @@ describe('a mail with a copy', () => {
   it('has it also when a partner has written it in a browser, with photos', async () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const { layout, accept } = cluster.at('a');
-    for (const incoming of [layout.deskIncoming, layout.webmailIncoming])
+    for (const incoming of [layout.portalBackendIncoming, layout.webmailIncoming])
       assert.equal(await accept(mailOf('a'), randomBytes(3_000_000), incoming), true, incoming);
   });
 

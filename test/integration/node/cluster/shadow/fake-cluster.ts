@@ -18,7 +18,7 @@ import {
   type PeerResponse,
 } from '#node/cluster/peer/link/peer-client.ts';
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
-import type { CopyAnswer, MailNews, Verdict } from '#node/cluster/shadow/local-wire.ts';
+import type { CopyAnswer, ProgressNotification, Verdict } from '#node/cluster/shadow/local-wire.ts';
 import { type Shadow, startShadow } from '#node/cluster/shadow/start-shadow.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -40,7 +40,7 @@ export interface FakeGateway {
   readonly shadow: Shadow;
   /** As `receive` does it, or who else takes mails: writes the sealed mail, asks for the copy, puts it into `ready`. */
   accept(spoolId: string, octets: Uint8Array, incoming?: string): Promise<boolean>;
-  tell(...news: MailNews[]): Promise<void>;
+  tell(...news: ProgressNotification[]): Promise<void>;
   verdicts(...ids: string[]): Promise<Verdict[]>;
   /** Names below a folder of the layout, without the files that wait to be written over. */
   names(folder: string): string[];

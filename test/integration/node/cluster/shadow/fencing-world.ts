@@ -7,7 +7,7 @@
  */
 import pino from 'pino';
 import type { FenceState } from '#node/cluster/shadow/fence-file.ts';
-import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
+import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { OwnSpool } from '#node/cluster/shadow/own-spool.ts';
 import type { OwnState } from '#node/cluster/shadow/own-state.ts';
 import { Takeover } from '#node/cluster/shadow/takeover.ts';
@@ -68,7 +68,7 @@ class Engine {
 class Gateway {
   readonly node: string;
   readonly world: FencingWorld;
-  registry: MailRegistry;
+  registry: MessageRegistry;
   ownSpool: OwnSpool;
   takeover: Takeover;
   /** Disk. */
@@ -128,15 +128,15 @@ class Gateway {
     this.complete ||= answers.every((answer) => answer !== null);
   }
 
-  #begin(): [MailRegistry, OwnSpool, Takeover] {
+  #begin(): [MessageRegistry, OwnSpool, Takeover] {
     const { world, node } = this;
     const { time } = world;
-    const registry = new MailRegistry(() => time.nowNs);
+    const registry = new MessageRegistry(() => time.nowNs);
     const life = this.life;
     const ownSpool = new OwnSpool({
       cluster: { renewSpool: (epoch) => world.renewSpool(node, epoch) },
       registry,
-      untold: () => [],
+      pendingHolders: () => [],
       mayBeHeld: () => false,
       registryComplete: () => this.complete,
       nowNs: () => time.nowNs,

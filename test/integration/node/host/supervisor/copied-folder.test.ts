@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { ownFolder } from '#node/host/supervisor/claim-data-folder.ts';
+import { claimDataFolder } from '#node/host/supervisor/claim-data-folder.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
@@ -17,8 +17,8 @@ const [original, copy] = [join(parent, 'data'), join(parent, 'restored')];
 function owned(root: string): string {
   const program = `
     import { layoutOf } from '#node/platform/config/layout.ts';
-    import { ownFolder } from '#node/host/supervisor/claim-data-folder.ts';
-    await ownFolder({ layout: layoutOf(${JSON.stringify(root)}) }, []);`;
+    import { claimDataFolder } from '#node/host/supervisor/claim-data-folder.ts';
+    await claimDataFolder({ layout: layoutOf(${JSON.stringify(root)}) }, []);`;
   const words = ['--input-type=module', '--eval', program];
   return spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr;
 }
@@ -28,6 +28,6 @@ it('refuses the copy beside the original, and the original beside its copy', asy
   cpSync(original, copy, { recursive: true });
   assert.equal(owned(copy), '');
   assert.equal(owned(original), '');
-  await ownFolder({ layout: layoutOf(copy) } as ProcessContext, []);
+  await claimDataFolder({ layout: layoutOf(copy) } as ProcessContext, []);
   assert.match(owned(original), new RegExp(`is a copy of the other, .*process ${process.pid}`));
 });

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import pino from 'pino';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
-import { keptProcess } from '#node/host/supervisor/supervised-process.ts';
-import type { UnitNews, UnitOrder } from '#node/host/supervisor/supervisor-link.ts';
+import { supervisedProcess } from '#node/host/supervisor/supervised-process.ts';
+import type { UnitMessage, UnitRequest } from '#node/host/supervisor/supervisor-link.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
@@ -26,7 +26,7 @@ describe('the settings that the supervisor has just read', () => {
   it('go to the first run of a child, and the next run reads the file', async (t) => {
     const ends: { code: number | null }[] = [];
     const log = pino({}, { write: (line) => ends.push(JSON.parse(line)) });
-    const kept = keptProcess('fetch', { main: PROGRAM, args }, () => ({
+    const kept = supervisedProcess('fetch', { main: PROGRAM, args }, () => ({
       settings,
       layout: layoutOf(folder),
       log,
@@ -62,14 +62,14 @@ describe('the settings that the supervisor has just read', () => {
       socket.end();
       return ended;
     });
-    socket.write(encodeFrame({ forwards: false, settings } satisfies UnitOrder));
+    socket.write(encodeFrame({ forwards: false, settings } satisfies UnitRequest));
     const news = await new Promise((resolve) => {
-      const take = (told: UnitNews): void => {
+      const take = (told: UnitMessage): void => {
         if ('news' in told) resolve(told.news);
       };
       socket.on(
         'data',
-        frameReader((told) => take(told as UnitNews)),
+        frameReader((told) => take(told as UnitMessage)),
       );
     });
     assert.equal(news, 'ready');

@@ -24,7 +24,7 @@ import { asOwnerOf, refuseForeignProgram } from '#node/admin/cli/guard-root.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import { PROCESS_NAMES, permissionsOf } from '#node/host/supervisor/process-table.ts';
 import type { Users } from '#node/host/systemd/acl-text.ts';
-import { EVERYBODY, folderRights, type Who } from '#node/host/systemd/rights-table.ts';
+import { ALL_PROCESSES, folderRights, type Who } from '#node/host/systemd/rights-table.ts';
 import { setRights } from '#node/host/systemd/set-rights.ts';
 import { setSettingsRights } from '#node/host/systemd/settings-rights.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -32,7 +32,7 @@ import { type Settings, settingsSchema } from '#node/platform/config/settings.ts
 import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 
 const users = Object.fromEntries(
-  EVERYBODY.map((who, at) => [who, { uid: 61_000 + at, gid: 61_000 + at }]),
+  ALL_PROCESSES.map((who, at) => [who, { uid: 61_000 + at, gid: 61_000 + at }]),
 ) as Users;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-rights-'));
 const layout = layoutOf(join(folder, 'the data'));
@@ -43,7 +43,7 @@ function may(who: Who, script: string, ...paths: string[]): boolean {
   const ids = [`--reuid=${users[who].uid}`, `--regid=${users[who].gid}`, `--groups=${users.start.gid}`];
   return spawnSync('setpriv', [...ids, 'sh', '-c', script, ...paths]).status === 0;
 }
-const readers = (path: string): Who[] => EVERYBODY.filter((who) => may(who, ': <"$0"', path));
+const readers = (path: string): Who[] => ALL_PROCESSES.filter((who) => may(who, ': <"$0"', path));
 /** With the mode that a process in the package gives. */
 const makes = (who: Who, path: string): boolean => may(who, 'set -C; : >"$0" && chmod 660 "$0"', path);
 
@@ -128,7 +128,7 @@ describe('the data folder of a version with one user', {
     const token = `${layout.keysPdfSocket}.token`;
     const real = join(dirname(token), 'keys-pdf.d', 'keys-pdf.sock.token');
     assert.deepEqual(
-      EVERYBODY.filter((who) => who !== 'keys' && (makes(who, real) || may(who, 'rm "$0"', token))),
+      ALL_PROCESSES.filter((who) => who !== 'keys' && (makes(who, real) || may(who, 'rm "$0"', token))),
       [],
     );
     assert.ok(makes('keys', real));
@@ -199,9 +199,9 @@ describe('the data folder of a version with one user', {
       `hsm: {module: /lib/none.so, token: t, pin: {file: secrets/pin}}\nstatusKeyFile: ${outside}\n`,
     );
     setSettingsRights(file, users);
-    assert.deepEqual(readers(file), EVERYBODY);
+    assert.deepEqual(readers(file), ALL_PROCESSES);
     assert.deepEqual(
-      EVERYBODY.filter((who) => may(who, ': >>"$0"', file)),
+      ALL_PROCESSES.filter((who) => may(who, ': >>"$0"', file)),
       ['web'],
     );
     assert.deepEqual([readers(pin), readers(outside)], [['hsm'], []]);

@@ -30,7 +30,7 @@ describe('the door', () => {
     told += 1;
     const read = readConnectionRules(rules);
     assert.ok('rules' in read, JSON.stringify(read));
-    const path = gateway.layout.receiveDoor;
+    const path = gateway.layout.receiveConnectionRules;
     const all = { ...limits, sizeBytesMax: 5_000_000 + told };
     writeFileSync(`${path}.tmp`, JSON.stringify({ v: 1, rules: read.rules, limits: all }));
     renameSync(`${path}.tmp`, path);
@@ -178,7 +178,7 @@ describe('XCLIENT', () => {
       { name: 'Proxy', peers: ['127.0.0.1'], xclient: 'address' },
       { name: 'IPv6', peers: ['2001:db8::/32'], senders: { refused: ['a@sender.example'] } },
     ];
-    writeFileSync(gateway.layout.receiveDoor, JSON.stringify({ v: 1, rules, limits: {} }));
+    writeFileSync(gateway.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules, limits: {} }));
     const isTold = async (): Promise<boolean> => {
       const talk = await SmtpTalk.to(gateway.outside);
       await talk.expect(220);
@@ -275,7 +275,7 @@ describe('rules that cannot be read', () => {
   it('keep everybody waiting, since nobody knows who may connect', async () => {
     const gateway = await runningReceive();
     try {
-      writeFileSync(gateway.layout.receiveDoor, '{ "v": 1, "rules": [');
+      writeFileSync(gateway.layout.receiveConnectionRules, '{ "v": 1, "rules": [');
       const greeting = async (): Promise<number | undefined> => {
         const talk = await SmtpTalk.to(gateway.inside);
         const answer = await talk.answer();
@@ -287,7 +287,7 @@ describe('rules that cannot be read', () => {
         WAIT_MS,
         () => 'still open',
       );
-      writeFileSync(gateway.layout.receiveDoor, JSON.stringify({ v: 1, rules: [], limits: {} }));
+      writeFileSync(gateway.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [], limits: {} }));
       await until(
         async () => (await greeting()) === 220,
         WAIT_MS,

@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import { deviceMarksPath } from '#node/mail/receive/devices/device-access.ts';
 import { type DeviceMarks, marksIn } from '#node/mail/receive/devices/device-activity.ts';
 import { sha256, verifierText } from '#node/platform/auth/scram.ts';
-import { readTextIfThere } from '#node/platform/files/read-if-exists.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
   type RunningReceive,
@@ -80,7 +80,7 @@ describe('a device that signs in', () => {
   }
 
   const told = (which: (refused: DeviceMarks['refused'][number]) => boolean): Promise<void> => {
-    const text = (): string | null => readTextIfThere(deviceMarksPath(receive.layout));
+    const text = (): string | null => readTextIfExists(deviceMarksPath(receive.layout));
     return until(
       () => marksIn(text())?.refused.some(which) ?? false,
       10_000,
@@ -192,7 +192,7 @@ describe('a device that signs in', () => {
       listeners: ['submission'],
       senders: { refused: ['relay@ours.example'] },
     };
-    writeFileSync(receive.layout.receiveDoor, JSON.stringify({ v: 1, rules: [rule], limits: {} }));
+    writeFileSync(receive.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [rule], limits: {} }));
     const talk = await signedIn('relay');
     const isRefused = async (more: string): Promise<boolean> => {
       talk.raw(`MAIL FROM:<relay@ours.example>${more}\r\n`);
@@ -206,7 +206,7 @@ describe('a device that signs in', () => {
       () => 'the rule does not count',
     );
     const isFound = await isRefused(' AUTH=<>');
-    writeFileSync(receive.layout.receiveDoor, JSON.stringify({ v: 1, rules: [], limits: {} }));
+    writeFileSync(receive.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [], limits: {} }));
     await until(
       async () => !(await isRefused('')),
       5000,
@@ -262,7 +262,7 @@ describe('a device that signs in', () => {
     await guess('wrong', 454);
     await guess(PASSWORD, 235);
     await told(({ why }) => why === 'locked');
-    const marks = marksIn(readTextIfThere(deviceMarksPath(receive.layout)))!;
+    const marks = marksIn(readTextIfExists(deviceMarksPath(receive.layout)))!;
     assert.ok(
       marks.refused.some(
         ({ device: name, why, count }) => name === 'scanner' && why === 'password' && count >= 5,

@@ -3,18 +3,21 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import { after, before, describe, it } from 'node:test';
-import { answerOf } from '#node/mail/receive/recipient-verification.ts';
-import { createSecureContext } from 'node:tls';
-import { freePort } from '../../../../support/free-port.ts';
-import { join } from 'node:path';
-import { nextHop, type HopScript, type NextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import { rmSync, writeFileSync } from 'node:fs';
-import { runningReceive, type RunningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
-import { serveWord } from '#node/platform/ipc/value-socket.ts';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
+import { answerOf } from '#node/mail/receive/recipient-verification.ts';
+import { serveValue } from '#node/platform/ipc/value-socket.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import {
+  type RunningReceive,
+  runningReceive,
+} from '../../../../support/node/mail/receive/running-receive.ts';
+import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
 import { tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 
 const asked = (hop: NextHop, address: string): number =>
   hop.lines.filter((line) => line === `RCPT TO:<${address}>`).length;
@@ -72,7 +75,7 @@ describe('a recipient from outside', () => {
     await talk.says('RCPT TO:<bert@listed.example>', '451 4.3.2');
     await talk.says('RCPT TO:<anna@listed.example>', 250);
     let untilMs = Date.now() - 1;
-    const told = await serveWord(gateway.layout.policyUntilSocket, () => String(untilMs), assert.ifError);
+    const told = await serveValue(gateway.layout.policyUntilSocket, () => String(untilMs), assert.ifError);
     await talk.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
     untilMs += 60_000;
     await talk.says('RCPT TO:<somebody@new.example>', 550);

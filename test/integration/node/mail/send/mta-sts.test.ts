@@ -8,7 +8,7 @@ import pino from 'pino';
 import { type Dial, dialBy } from '#node/mail/send/connections/dial.ts';
 import { type StsPolicies, stsPolicies } from '#node/mail/send/tls/sts-policies.ts';
 import { isAllowedMx, parseStsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
@@ -94,7 +94,7 @@ describe('mail to a domain with a policy', () => {
   });
 
   /** To the policy server of the test, whatever the name, verified as over the Internet. */
-  function get(url: string): Promise<FetchEnd> {
+  function get(url: string): Promise<FetchResult> {
     const { hostname, pathname } = new URL(url);
     const { port } = policyServer.address() as AddressInfo;
     return new Promise((resolve) => {

@@ -14,14 +14,14 @@ import { after, before, describe, it } from 'node:test';
 import { askWebDirectory } from '#node/pki/key-search/ask-web-directory.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
-import type { ExchangeEnd, ExchangeRequest, FetchPort } from '#node/platform/fetch/port.ts';
+import type { ExchangeRequest, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { privateCa } from '../../../../support/node/platform/fetch/private-ca.ts';
 
 const request =
   'req -x509 -newkey ed25519 -nodes -days 2 -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout -';
 const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' }).toString();
-const noName: ExchangeEnd = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isNoName: true };
+const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isNoName: true };
 const closedPort = await freePort();
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-wkd-'));
 const inspector = privateCa(folder);
@@ -45,14 +45,14 @@ interface Site {
   readonly port?: number;
   readonly request?: Partial<ExchangeRequest>;
   /** The result for `openpgpkey.<domain>`. */
-  readonly subdomain?: ExchangeEnd;
+  readonly subdomain?: ExchangeResult;
 }
 
 async function resultAt(site: Site): Promise<string> {
   respond = site.respond ?? status(404);
   server.setSecureContext(site.tls ?? { key: pem, cert: pem });
   const { host = '127.0.0.1', port = (server.address() as AddressInfo).port, subdomain = noName } = site;
-  const exchange = async (wanted: ExchangeRequest): Promise<ExchangeEnd> => {
+  const exchange = async (wanted: ExchangeRequest): Promise<ExchangeResult> => {
     if (wanted.url.startsWith('https://openpgpkey.')) return subdomain;
     const url = wanted.url.replace('example.org', `${host}:${port}`);
     return guardedExchange({ ...wanted, url, trust: pem, ...site.request }, allowedRanges(['127.0.0.0/8']));
@@ -75,7 +75,7 @@ const except =
   (path: string, there: RequestListener, elsewhere: RequestListener): RequestListener =>
   (incoming, response) =>
     (incoming.url === path ? there : elsewhere)(incoming, response);
-const servfail: ExchangeEnd = { kind: 'failed', detail: 'getaddrinfo EAI_AGAIN', code: 'EAI_AGAIN' };
+const servfail: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo EAI_AGAIN', code: 'EAI_AGAIN' };
 
 const SITES: Record<string, Record<string, Site>> = {
   key: {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import { askDns } from '#node/platform/fetch/dns-query.ts';
+import { queryDns } from '#node/platform/fetch/dns-query.ts';
 import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
 
 const OPENPGPKEY = 61;
@@ -20,7 +20,7 @@ after(() => resolver?.stop());
 
 const ask = (name: string) => {
   const [host = '', port] = resolver.server.split(':');
-  return askDns({ name, type: OPENPGPKEY, timeoutMs: 5000 }, { host, port: Number(port) });
+  return queryDns({ name, type: OPENPGPKEY, timeoutMs: 5000 }, { host, port: Number(port) });
 };
 
 describe('a question to a resolver that validates', () => {
@@ -44,7 +44,7 @@ describe('a question to a resolver that validates', () => {
     await new Promise((resolve) => silent.once('listening', resolve));
     const { port } = silent.address() as { port: number };
     const question = { name: 'signed.example', type: OPENPGPKEY, timeoutMs: 200 };
-    assert.equal((await askDns(question, { host: '127.0.0.1', port })).kind, 'timeout');
+    assert.equal((await queryDns(question, { host: '127.0.0.1', port })).kind, 'timeout');
     for (const socket of sockets) socket.destroy();
     silent.close();
   });

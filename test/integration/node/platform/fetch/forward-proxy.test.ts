@@ -17,7 +17,7 @@ import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import type { HttpSettings } from '#node/platform/fetch/http-client.ts';
-import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { privateCa } from '../../../../support/node/platform/fetch/private-ca.ts';
 import { type Squid, squid } from '../../../../support/node/platform/fetch/squid.ts';
@@ -83,9 +83,9 @@ function through(change: Partial<ProxySettings> = {}, known: Record<string, stri
   return { proxy: { ...proxy.proxy, except: [], ...change }, tlsCaFile: tls.caFile, names };
 }
 
-const get = (url: string, settings = through()): Promise<FetchEnd> =>
+const get = (url: string, settings = through()): Promise<FetchResult> =>
   guardedGet({ ...limits, url }, own, settings);
-const said = (end: FetchEnd): string =>
+const said = (end: FetchResult): string =>
   end.kind === 'ok' ? Buffer.from(end.bytes).toString() : `${end.kind}: ${end.detail}`;
 const bothUrls = (host: string): string[] => [`http://${host}:${plain}/`, `https://${host}:${secure}/`];
 
@@ -175,7 +175,7 @@ describe('the address guard with a proxy', () => {
 
   it('judges names by DNS over HTTPS where the machine cannot resolve them', async () => {
     const settings = through({ dnsOverHttps: `https://www.partner.test:${secure}/dns-query` });
-    const ask = (host: string): Promise<FetchEnd> => get(`http://${host}:${plain}/`, settings);
+    const ask = (host: string): Promise<FetchResult> => get(`http://${host}:${plain}/`, settings);
     assert.equal(said(await ask('www.good.test')), 'GET');
     assert.equal(
       said(await ask('www.hidden.test')),

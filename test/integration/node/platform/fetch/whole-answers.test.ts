@@ -5,7 +5,7 @@ import type { Entry } from '#node/partners/key-server/ldap/message.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import { referredServers } from '#node/platform/fetch/directory-referral.ts';
-import type { DirectoryEnd, DirectorySearch } from '#node/platform/fetch/port.ts';
+import type { DirectoryResult, DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, ldifOfPerson, startSlapd } from '../../../../support/gateway/slapd.ts';
 import { type Page, scriptedDirectory } from './scripted-directory.ts';
 
@@ -19,16 +19,19 @@ const people = {
 } as const;
 const limits = { timeoutMs: 5000, bytesMax: 10_000_000, entriesMax: 10_000 };
 
-const ask = (server: string, over: Partial<DirectorySearch> = {}): Promise<DirectoryEnd> =>
+const ask = (server: string, over: Partial<DirectorySearch> = {}): Promise<DirectoryResult> =>
   searchDirectory({ server, ...people, ...limits, ...over }, loopback);
 
 const person = (name: string, members: Entry['attributes'] = []): Entry => {
   return { dn: `CN=${name},DC=ad`, attributes: members };
 };
-const namesOf = (end: DirectoryEnd): unknown =>
+const namesOf = (end: DirectoryResult): unknown =>
   end.kind === 'ok' ? end.entries.map(({ dn }) => dn.slice(3, -6)).join('') : end;
 
-async function answered(pages: readonly Page[], over: Partial<DirectorySearch> = {}): Promise<DirectoryEnd> {
+async function answered(
+  pages: readonly Page[],
+  over: Partial<DirectorySearch> = {},
+): Promise<DirectoryResult> {
   const directory = await scriptedDirectory((_, count) => pages[count] ?? { entries: [] });
   try {
     return await ask(directory.url, over);
@@ -133,7 +136,7 @@ describe('a reference to another server', () => {
       );
       const trust = here.certificate + there.certificate;
       const asked = { base: LDAP_BASE, user: LDAP_ADMIN, trust };
-      const named = (end: DirectoryEnd): unknown =>
+      const named = (end: DirectoryResult): unknown =>
         end.kind === 'ok'
           ? [end.entries.map(({ dn }) => /^cn=(\w+)/.exec(dn)?.[1]).join(), end.notAsked]
           : end;

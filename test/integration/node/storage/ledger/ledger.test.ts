@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
-import { ed25519PublicKey, signatureHolds } from '#consensus/signing.ts';
+import { ed25519PublicKey, verifySignature } from '#consensus/signing.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { ipcServer, tokenFileOf } from '#node/platform/ipc/server.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
@@ -30,7 +30,7 @@ describe('the ledger over its socket', () => {
     assert.deepEqual(Buffer.from(stored!.payload), given.payload);
     const { node, publicKey } = await client.identity();
     const key = ed25519PublicKey(publicKey);
-    assert.equal(await signatureHolds(stored!, (name) => (name === node ? key : null)), true);
+    assert.equal(await verifySignature(stored!, (name) => (name === node ? key : null)), true);
     assert.deepEqual(
       (await client.readStream('thing/1')).map((e) => e.version),
       [1],

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { S3Access } from '#node/admin/backup/stores/s3-store.ts';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../../free-port.ts';
 import { until } from '../../../gateway/until.ts';
 import { type TlsServerFiles, tlsServerFiles } from '../../../tls-server-files.ts';
@@ -54,7 +54,7 @@ export async function s3Server(): Promise<S3Server> {
   const gone = once(server, 'exit');
   process.once('exit', () => server.kill('SIGKILL')); // A test file may be ended before its last hook.
   await until(
-    () => answers({ host: '127.0.0.1', port }),
+    () => isListening({ host: '127.0.0.1', port }),
     START_MS,
     () => 'rclone does not answer',
   );

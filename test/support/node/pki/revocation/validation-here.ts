@@ -8,7 +8,7 @@ import type { ListFolder } from '#node/pki/revocation/list-folder.ts';
 import { responders } from '#node/pki/revocation/responders.ts';
 import type { StatusPorts } from '#node/pki/revocation/status-question.ts';
 import { validation } from '#node/pki/revocation/validation.ts';
-import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import type { FetchResult } from '#node/platform/fetch/port.ts';
 
 const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
 
@@ -25,7 +25,7 @@ export function validationHere(
 
 /** Who may know of revocations, where these lists are to be had and nothing else. */
 export function statusPortsHere(lists: ReadonlyMap<string, Uint8Array>, nowMs: () => number): StatusPorts {
-  const get = async ({ url }: { readonly url: string }): Promise<FetchEnd> => {
+  const get = async ({ url }: { readonly url: string }): Promise<FetchResult> => {
     const bytes = lists.get(url);
     return bytes ? { kind: 'ok', bytes, mediaType: 'application/pkix-crl' } : nobody();
   };

@@ -10,7 +10,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decode, encode } from 'dns-packet';
-import { answers } from '#node/platform/ipc/is-listening.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../../free-port.ts';
 import { until } from '../../../gateway/until.ts';
 
@@ -80,7 +80,7 @@ export async function squid(tlsPorts: readonly number[]): Promise<Squid> {
   );
   const ended = once(child, 'exit');
   await until(
-    () => answers({ host: '127.0.0.1', port }),
+    () => isListening({ host: '127.0.0.1', port }),
     60_000,
     () => readFileSync(cacheLog, 'utf8'),
   );

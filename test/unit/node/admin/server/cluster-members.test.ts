@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
 import { memberRows } from '#node/admin/features/system/cluster/cluster-members.ts';
-import type { EngineMember } from '#node/cluster/administration/port.ts';
+import type { EtcdMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const member = (node: string, over: Partial<ClusterMember> = {}): ClusterMember => ({
@@ -52,7 +52,7 @@ const log: LogStatus = {
   damagedAt: null,
 };
 
-const witness: EngineMember = { node: 'w', state: 'voter', version: '3.5.33', leader: false, answers: true };
+const witness: EtcdMember = { node: 'w', state: 'voter', version: '3.5.33', leader: false, answers: true };
 const there = (rows: ReturnType<typeof memberRows>) => rows.map(({ alive }) => alive);
 
 describe('the rows of the members', () => {

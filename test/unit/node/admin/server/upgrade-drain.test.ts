@@ -7,7 +7,7 @@ import { it, type TestContext } from 'node:test';
 import pino from 'pino';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import {
-  type DrainWay,
+  type DrainMode,
   UPGRADE_STREAM,
   type UpgradeCommand,
   upgradeDecider,
@@ -30,7 +30,7 @@ const status = {
 };
 
 /** It is the turn of `b`, in the step `drain`. */
-async function inItsTurn(t: TestContext, drain: DrainWay) {
+async function inItsTurn(t: TestContext, drain: DrainMode) {
   const cluster = await recordedCluster('a', 'b');
   const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-drain-')));
   t.after(() => cluster.close().then(() => rmSync(layout.root, { recursive: true })));

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
-import { ReplacementChore } from '#node/cluster/membership/member/replacement-job.ts';
+import { ReplacementJob } from '#node/cluster/membership/member/replacement-job.ts';
 import type { SeenCluster, SeenMember } from '#node/cluster/membership/member/seen-members.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -47,8 +47,8 @@ async function asked(withoutDrain = false): Promise<void> {
 
 /** Locks that a gateway holds, by job. */
 const locks = new Map<string, string>();
-const chore = (node = 'a', look = async () => seen): ReplacementChore =>
-  new ReplacementChore({
+const chore = (node = 'a', look = async () => seen): ReplacementJob =>
+  new ReplacementJob({
     ...{ node, ledger: cluster.ledger, log: processLog('test'), nowMs: () => nowMs },
     gateways: {
       get departure() {

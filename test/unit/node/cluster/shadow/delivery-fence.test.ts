@@ -7,7 +7,7 @@ import { it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import pino from 'pino';
 import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
-import { bootId, fenceTeller } from '#node/cluster/shadow/fence-file.ts';
+import { bootId, fencePublisher } from '#node/cluster/shadow/fence-file.ts';
 import type { Verdict } from '#node/cluster/shadow/local-wire.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
@@ -15,7 +15,7 @@ it('asks again before a later attempt, as long as the fence is closed', async (t
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
-  fenceTeller(path, bootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
+  fencePublisher(path, bootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
   let answer: Verdict = 'go';
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
@@ -46,7 +46,7 @@ it('is written again with the next renewal when its file was lost', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
-  const teller = fenceTeller(path, bootId());
+  const teller = fencePublisher(path, bootId());
   teller.publish({ openUntilNs: 10n, askUnless: '', graceMs: 60_000 });
   rmSync(path);
   teller.publish({ openUntilNs: 20n, askUnless: '', graceMs: 60_000 });
@@ -57,7 +57,7 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
-  const teller = fenceTeller(path, bootId());
+  const teller = fencePublisher(path, bootId());
   const openUntil = (openUntilNs: bigint): void =>
     teller.publish({ openUntilNs, askUnless: '', graceMs: 60_000 });
   let nowNs = 20n;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Departure } from '#domain/cluster/departure.ts';
-import { ToldToLeave } from '#node/cluster/shadow/drain-trigger.ts';
+import { DrainTrigger } from '#node/cluster/shadow/drain-trigger.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
 
 const departure: Departure = { node: 'a', aim: 'out', toPair: false, at: 1, givenUp: '' };
@@ -18,7 +18,7 @@ function gateway() {
   const state = { drains: false, nowMs: 0 };
   const begin = (): void => void Object.assign(state, { drains: true });
   const end = (): void => void Object.assign(state, { drains: false });
-  const told = new ToldToLeave({ begin, end }, () => state.nowMs);
+  const told = new DrainTrigger({ begin, end }, () => state.nowMs);
   return { state, told };
 }
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { GrantNews } from '#node/cluster/shadow/grant-notifier.ts';
+import { GrantNotifier } from '#node/cluster/shadow/grant-notifier.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-grants-'));
@@ -16,16 +16,16 @@ describe('news of grants', () => {
   it('are told until they are answered, also after a restart, and also those that come while one asks', async () => {
     const path = join(folder, 'grants.json');
     const told: string[][] = [];
-    const before = new GrantNews(path);
+    const before = new GrantNotifier(path);
     before.note([{ node: 'b', ids: [first] }]);
     assert.equal(await before.tell('b', async () => false), false);
-    const again = new GrantNews(path);
+    const again = new GrantNotifier(path);
     const knowsAll = await again.tell('b', async (ids) => {
       if (told.push([...ids]) === 1) again.note([{ node: 'b', ids: [second] }]);
       return true;
     });
     assert.equal(knowsAll, true);
     assert.deepEqual(told, [[first], [first, second]]);
-    assert.equal(await new GrantNews(path).tell('b', async () => assert.fail('told again')), true);
+    assert.equal(await new GrantNotifier(path).tell('b', async () => assert.fail('told again')), true);
   });
 });

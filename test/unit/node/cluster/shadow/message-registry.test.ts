@@ -1,12 +1,12 @@
 /** When notifications alone show that a message is done, so that its copy can be dropped at once. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
+import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
 
 const spoolId = 'message';
 
 /** The registry's answers as a queue entry and then its report leave the queue. */
-function answersOf(registry: MailRegistry) {
+function answersOf(registry: MessageRegistry) {
   registry.note(spoolId, 'holder');
   registry.apply({ type: 'decided', spoolId, recipients: [], queued: ['entry'], held: false });
   registry.apply({ type: 'reported', spoolId, queueId: 'report' });
@@ -15,11 +15,11 @@ function answersOf(registry: MailRegistry) {
 
 describe('the registry of messages', () => {
   it('says that a message is done when its last queue entry has left', () => {
-    assert.deepEqual(answersOf(new MailRegistry(() => 0n)), ['progress', 'done']);
+    assert.deepEqual(answersOf(new MessageRegistry(() => 0n)), ['progress', 'done']);
   });
 
   it('leaves a message that was first found on disk to the next comparison', () => {
-    const registry = new MailRegistry(() => 0n);
+    const registry = new MessageRegistry(() => 0n);
     registry.found(spoolId);
     assert.deepEqual(answersOf(registry), ['progress', 'progress']);
   });

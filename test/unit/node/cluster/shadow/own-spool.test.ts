@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import pino from 'pino';
-import type { HolderNews } from '#node/cluster/shadow/holder-notifier.ts';
-import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
+import type { HolderNotifier } from '#node/cluster/shadow/holder-notifier.ts';
+import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { OwnSpool, type OwnSpoolPorts } from '#node/cluster/shadow/own-spool.ts';
 import type { OwnState } from '#node/cluster/shadow/own-state.ts';
 import { Reconcile, type ReconcilePorts } from '#node/cluster/shadow/reconcile.ts';
@@ -23,10 +23,10 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
   const nowNs = (): bigint => process.hrtime.bigint();
   const spool = new OwnSpool({
     cluster: { renewSpool: async (epoch) => ({ renewed: true, epoch: epoch + 1, owner: 'a' }) },
-    registry: new MailRegistry(nowNs),
+    registry: new MessageRegistry(nowNs),
     mayBeHeld: () => false,
     registryComplete: () => true,
-    untold: () => [],
+    pendingHolders: () => [],
     nowNs,
     nowMs: Date.now,
     leaseTtlMs: 15_000,
@@ -56,9 +56,9 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
 
 describe('a gateway without a lease', () => {
   it('delivers a mail that has no copy, unless one may be left with a holder out of reach', () => {
-    const registry = new MailRegistry(() => 0n);
+    const registry = new MessageRegistry(() => 0n);
     registry.note(MAIL, 'b');
-    const news = { isUntold: () => false } as unknown as HolderNews;
+    const news = { isUntold: () => false } as unknown as HolderNotifier;
     const log = pino({ level: 'silent' });
     const reconcile = new Reconcile({ registry, news, log } as unknown as ReconcilePorts);
     const { spool } = ownSpool({ registry, mayBeHeld: (id) => reconcile.mayBeHeld(id) });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
+import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { OwnerNotes } from '#node/cluster/shadow/owner-notes.ts';
 import {
   bouncedIn,
@@ -47,7 +47,7 @@ describe('a report of an earlier release', () => {
     assert.deepEqual(notes.progressOf(spoolId), { ...earlier, recipients: [] });
     await notes.addProgress([earlier]);
     assert.deepEqual(notes.progressOf(spoolId), { ...earlier, recipients: [] });
-    const registry = new MailRegistry(() => 0n);
+    const registry = new MessageRegistry(() => 0n);
     registry.note(spoolId, 'b');
     registry.learn({ spoolId, recipients: ['delivered'], left: [] });
     await notes.addProgress([registry.progressOf(spoolId)!]);
@@ -67,7 +67,7 @@ describe('a queue entry on hold', () => {
 
 describe('a queue entry that an operator has bounced', () => {
   it('is bounced by the next owner while its report is queued', () => {
-    const registry = new MailRegistry(() => 0n);
+    const registry = new MessageRegistry(() => 0n);
     registry.note(spoolId, 'b');
     registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.b0`, bounced: ['x'] });
     registry.apply({ type: 'gone', spoolId, queueId });
@@ -78,7 +78,7 @@ describe('a queue entry that an operator has bounced', () => {
 
 describe('a queue entry that the next hop has rejected', () => {
   it('counts as done only when its bounce has left', () => {
-    const registry = new MailRegistry(() => 0n);
+    const registry = new MessageRegistry(() => 0n);
     registry.note(spoolId, 'b');
     const recipients = [{ recipient: 'x', copies: [{ queueId, deliverTo: 'x' }], open: false }];
     registry.apply({ type: 'decided', spoolId, recipients, queued: [queueId], held: true });

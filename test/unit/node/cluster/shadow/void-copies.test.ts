@@ -9,8 +9,8 @@ import pino from 'pino';
 import { PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import { type CopyMaker, copyMaker } from '#node/cluster/shadow/copy-maker.ts';
 import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
-import type { HolderNews } from '#node/cluster/shadow/holder-notifier.ts';
-import { MailRegistry } from '#node/cluster/shadow/message-registry.ts';
+import type { HolderNotifier } from '#node/cluster/shadow/holder-notifier.ts';
+import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { Reconcile, type ReconcilePorts } from '#node/cluster/shadow/reconcile.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -52,12 +52,12 @@ describe('a copy that is to be discarded', () => {
     mkdirSync(layout.spoolReady, { recursive: true });
     writeFileSync(join(layout.spoolReady, `${ID}.sgf`), 'mail');
     const nowNs = (): bigint => process.hrtime.bigint();
-    const registry = new MailRegistry(nowNs);
+    const registry = new MessageRegistry(nowNs);
     let discarding = true;
     const reconcile = new Reconcile({
       layout,
       registry,
-      news: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNews,
+      news: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNotifier,
       kept: { end: () => assert.fail('not done') },
       copies: {} as CopyMaker,
       ownSpool: () => ({ isDropped: () => false, isInDoubt: () => false, dropAgain: async () => {} }),
@@ -159,7 +159,7 @@ describe('a holder that did not answer in time', () => {
 describe('a message whose holder is gone', () => {
   it('stays on the list of messages without a copy when that holder is given up', () => {
     const nowNs = (): bigint => 0n;
-    const registry = new MailRegistry(nowNs);
+    const registry = new MessageRegistry(nowNs);
     const ports = { registry, nowNs, view: () => null, log: pino({ level: 'silent' }) };
     const reconcile = new Reconcile(ports as unknown as ReconcilePorts);
     registry.note(ID, 'b');

@@ -6,13 +6,13 @@ import { type Upgrade, type UpgradeCommand, upgradeDecider } from '#domain/clust
 import {
   commonOffers,
   type GatewayFacts,
-  inTurns,
   lacksVersion,
   leftOut,
   type Survey,
+  upgradeOrder,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installation } from '#node/host/upgrade/installer.ts';
-import { type ChorePorts, UpgradeChore } from '#node/host/upgrade/upgrade-job.ts';
+import { type JobPorts, UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
 import { DONE } from '#node/host/upgrade/upgrade-steps.ts';
 
 const POLL_MS = 2000;
@@ -26,7 +26,7 @@ class Played {
   readonly role: GatewayRole;
   facts = { ...WELL };
   isUp = true;
-  chore = new UpgradeChore();
+  chore = new UpgradeJob();
   last: Installation | null = null;
   /** What the installation does to it. */
   installs: () => Partial<Installation> = () => this.restarts('2.0');
@@ -38,7 +38,7 @@ class Played {
 
   restarts(version: string): Partial<Installation> {
     this.facts.version = version;
-    this.chore = new UpgradeChore();
+    this.chore = new UpgradeJob();
     return {};
   }
 }
@@ -61,7 +61,7 @@ function upgrading(t: TestContext, ...all: Played[]) {
     assert.ok(decision.kind === 'accepted');
     upgrade = decision.events.reduce(upgradeDecider.evolve, upgrade);
   }
-  const portsOf = (one: Played): ChorePorts => ({
+  const portsOf = (one: Played): JobPorts => ({
     ...{ node: one.name, name: one.name, version: one.facts.version, record, nowMs: Date.now },
     installer: {
       isThere: () => true,
@@ -81,7 +81,7 @@ function upgrading(t: TestContext, ...all: Played[]) {
     refusesMail: async () => (one.facts.acceptsMail || one.facts.isDrained ? '' : 'it accepts no mail'),
     answers: async (node) => all.some(({ name, isUp }) => name === node && isUp),
   });
-  const gateways = inTurns(surveyOf(all), '2.0').map(({ node, name }) => ({ node, name }));
+  const gateways = upgradeOrder(surveyOf(all), '2.0').map(({ node, name }) => ({ node, name }));
   void record({
     type: 'BeginUpgrade',
     version: '2.0',

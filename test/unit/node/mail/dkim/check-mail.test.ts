@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
 import { checkMail } from '#node/mail/dkim/check-mail.ts';
-import type { FetchPort, RecordsEnd } from '#node/platform/fetch/port.ts';
+import type { FetchPort, RecordsResult } from '#node/platform/fetch/port.ts';
 
 const HOST = 'gateway.example.org';
 
@@ -20,7 +20,7 @@ function received(
 }
 
 const dns = (records: Readonly<Record<string, string>>): Pick<FetchPort, 'dnsRecords'> => ({
-  dnsRecords: async ({ name, type }): Promise<RecordsEnd> => {
+  dnsRecords: async ({ name, type }): Promise<RecordsResult> => {
     const text = type === 'TXT' ? records[name] : undefined;
     return text === undefined ? { kind: 'none', code: 'ENOTFOUND' } : { kind: 'ok', records: [[text]] };
   },

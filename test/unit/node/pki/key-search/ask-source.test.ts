@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type KeySource, keySourceSchema } from '#domain/pki/partners/key-search.ts';
 import { askSource } from '#node/pki/key-search/ask-source.ts';
-import type { DirectorySearch, ExchangeEnd, FetchPort } from '#node/platform/fetch/port.ts';
+import type { DirectorySearch, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
 const key = Buffer.from('a key');
-const noName: ExchangeEnd = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isNoName: true };
+const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isNoName: true };
 const keys = { openToken: async () => Buffer.from('secret') };
 
 function source(fields: object): KeySource {
@@ -17,10 +17,14 @@ function source(fields: object): KeySource {
 }
 
 /** `answers`: by the beginning of the address; anything else is 404. */
-async function ask(one: KeySource, answers: Readonly<Record<string, ExchangeEnd | Buffer>>, address: string) {
+async function ask(
+  one: KeySource,
+  answers: Readonly<Record<string, ExchangeResult | Buffer>>,
+  address: string,
+) {
   const asked: string[] = [];
   const fetch = {
-    exchange: async ({ url }: { url: string }): Promise<ExchangeEnd> => {
+    exchange: async ({ url }: { url: string }): Promise<ExchangeResult> => {
       asked.push(url);
       const answer = Object.entries(answers).find(([start]) => url.startsWith(start))?.[1];
       if (answer === undefined) return { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) };
@@ -68,7 +72,7 @@ describe('a key server', () => {
   });
 
   it('that fails is not taken for one that knows none', async () => {
-    const busy: ExchangeEnd = { kind: 'ok', status: 503, headers: {}, bytes: Buffer.alloc(0) };
+    const busy: ExchangeResult = { kind: 'ok', status: 503, headers: {}, bytes: Buffer.alloc(0) };
     const vks = source({ kind: 'vks', server: 'https://keys.example' });
     const { asked, answer } = await ask(vks, { 'https://': busy }, 'a@example.org');
     assert.deepEqual(asked, ['https://keys.example/vks/v1/by-email/a%40example.org']);

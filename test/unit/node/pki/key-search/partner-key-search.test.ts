@@ -5,12 +5,12 @@ import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { findKeys } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import type { ExchangeEnd, FetchPort } from '#node/platform/fetch/port.ts';
+import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
 const HOUR = 3_600_000;
 const bob = 'bob@partner.example';
 const nothing = { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) } as const;
-const has = (text: string): ExchangeEnd => ({
+const has = (text: string): ExchangeResult => ({
   kind: 'ok',
   status: 200,
   headers: {},
@@ -24,11 +24,11 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
     asked: 0,
     url: '',
     timeoutMs: 0,
-    answer: async (): Promise<ExchangeEnd> => nothing,
+    answer: async (): Promise<ExchangeResult> => nothing,
   };
   const server = { kind, name: 'Server', ...(kind === 'vks' && { server: 'https://keys.example' }) };
   const search = keySearchSchema.parse({ sources: [server], waitMs: 1000 });
-  const exchange = ({ url, timeoutMs }: { url: string; timeoutMs: number }): Promise<ExchangeEnd> => {
+  const exchange = ({ url, timeoutMs }: { url: string; timeoutMs: number }): Promise<ExchangeResult> => {
     Object.assign(stage, { url, timeoutMs });
     stage.asked += 1;
     return stage.answer();
@@ -107,7 +107,7 @@ describe('a key server', () => {
 
   it('keeps its Retry-After when an earlier request succeeds afterwards', async () => {
     const { stage, found } = searched();
-    const slow = Promise.withResolvers<ExchangeEnd>();
+    const slow = Promise.withResolvers<ExchangeResult>();
     stage.answer = () => slow.promise;
     const first = found.ask('Server', bob, 1000);
     stage.answer = async () => ({ ...nothing, status: 429, retryAtMs: stage.nowMs + 60_000 });
@@ -148,7 +148,7 @@ describe('a key server', () => {
 
   it('that answers too late for one mail has answered for the next one', async () => {
     const { stage, found } = searched();
-    let answer: (end: ExchangeEnd) => void = () => {};
+    let answer: (end: ExchangeResult) => void = () => {};
     stage.answer = () =>
       new Promise((resolve) => {
         answer = resolve;
@@ -164,7 +164,7 @@ describe('a key server', () => {
 it('a slow key server may finish its response, and gets no further requests meanwhile', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { stage, found } = searched();
-  const slow = Promise.withResolvers<ExchangeEnd>();
+  const slow = Promise.withResolvers<ExchangeResult>();
   stage.answer = () => slow.promise;
   const news = found.hasNews(bob, methods);
   assert.ok(stage.timeoutMs >= 60_000);

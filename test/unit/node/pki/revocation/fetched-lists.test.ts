@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { fetchedLists } from '#node/pki/revocation/fetched-lists.ts';
 import { listFolder } from '#node/pki/revocation/list-folder.ts';
-import type { FetchEnd, GetRequest } from '#node/platform/fetch/port.ts';
+import type { FetchResult, GetRequest } from '#node/platform/fetch/port.ts';
 import { root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
 import { NO_FOLDER } from '../../../../support/node/pki/revocation/validation-here.ts';
@@ -20,7 +20,7 @@ const fail = (error: Error): never => {
 const ONE = 'http://lists.example/one.crl';
 const octets = makeCrl(ca, { nextUpdateMs: Date.now() + 86_400_000 });
 
-function server(): { asked: string[]; away: boolean; get(request: { url: string }): Promise<FetchEnd> } {
+function server(): { asked: string[]; away: boolean; get(request: { url: string }): Promise<FetchResult> } {
   const asked: string[] = [];
   return {
     asked,
@@ -90,7 +90,7 @@ it('the folder does not grow over its limit', async () => {
   assert.equal((await folder.read('c'))?.octets.length, 100);
 });
 
-const served = (bytes: Uint8Array, more = {}): FetchEnd => ({ kind: 'ok', bytes, mediaType: '', ...more });
+const served = (bytes: Uint8Array, more = {}): FetchResult => ({ kind: 'ok', bytes, mediaType: '', ...more });
 
 it('a CRL is fetched again at its nextUpdate, conditionally, also after a restart', async () => {
   let nowMs = Math.floor(Date.now() / 1000) * 1000;
@@ -98,7 +98,7 @@ it('a CRL is fetched again at its nextUpdate, conditionally, also after a restar
   const validators = { etag: '"1"' };
   const sent: GetRequest['validators'][] = [];
   let response = served(makeCrl(ca, { nextUpdateMs }), { validators });
-  const get = async (request: GetRequest): Promise<FetchEnd> => {
+  const get = async (request: GetRequest): Promise<FetchResult> => {
     sent.push(request.validators);
     return response;
   };
@@ -120,9 +120,9 @@ it('a CRL is fetched again at its nextUpdate, conditionally, also after a restar
 });
 
 it('a slow download continues in the background, and is started once', async () => {
-  const download = Promise.withResolvers<FetchEnd>();
+  const download = Promise.withResolvers<FetchResult>();
   let requests = 0;
-  const get = (): Promise<FetchEnd> => {
+  const get = (): Promise<FetchResult> => {
     requests += 1;
     return download.promise;
   };
@@ -137,7 +137,7 @@ it('a slow download continues in the background, and is started once', async () 
 it('a rate-limited CRL server is asked again as Retry-After says', async () => {
   let nowMs = Date.now();
   const retryAtMs = nowMs + 600_000;
-  const get = async (): Promise<FetchEnd> =>
+  const get = async (): Promise<FetchResult> =>
     nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : served(octets);
   const lists = fetchedLists({ get }, NO_FOLDER, () => nowMs);
   for (const [atMs, count] of [

@@ -8,7 +8,7 @@ import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
 import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
 import type { ListFolder, StoredList } from '#node/pki/revocation/list-folder.ts';
 import { responders } from '#node/pki/revocation/responders.ts';
-import type { ExchangeEnd, ExchangeRequest, FetchEnd } from '#node/platform/fetch/port.ts';
+import type { ExchangeRequest, ExchangeResult, FetchResult } from '#node/platform/fetch/port.ts';
 import { DAY, NOW, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   type CrlShape,
@@ -37,7 +37,7 @@ function setUp(waitMs?: number) {
     read: async (key) => files.get(key) ?? null,
     write: async (key, octets) => void files.set(key, { octets, fetchedAtMs: nowMs }),
   };
-  async function exchange({ body }: ExchangeRequest): Promise<ExchangeEnd> {
+  async function exchange({ body }: ExchangeRequest): Promise<ExchangeResult> {
     const { status, ageMs = 0, delay } = ocsp;
     await delay;
     if (!status) return { kind: 'failed', detail: 'down' };
@@ -154,7 +154,7 @@ describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
   });
 
   it('with a CA certificate answers the next question', async () => {
-    const slow = Promise.withResolvers<FetchEnd>();
+    const slow = Promise.withResolvers<FetchResult>();
     const issuersOf = fetchedIssuers({ get: () => slow.promise }, () => NOW, 1);
     await assert.rejects(issuersOf(certificate.der), /no answer within/);
     slow.resolve({ kind: 'ok', bytes: ca.certificate.der, mediaType: '' });

@@ -6,7 +6,7 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import { encryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
 import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
-import type { FetchEnd } from '#node/platform/fetch/port.ts';
+import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { DAY, make, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
@@ -84,14 +84,14 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   for (const event of history) models.apply(event);
   let nowMs = at;
   const clock = (): number => nowMs;
-  let response: FetchEnd;
+  let response: FetchResult;
   const fetchIssuers = fetchedIssuers({ get: async () => response }, clock);
   const judge = certificateJudge(
     models,
     { ...validationHere(clock), issuersOf: ({ certificate }) => fetchIssuers(certificate) },
     clock,
   );
-  const chosenAfter = (end: FetchEnd) => {
+  const chosenAfter = (end: FetchResult) => {
     response = end;
     nowMs += 301_000;
     return encryptionCertificate(models.certificates.ofAddress('ann@partner.example'), judge, nowMs);

@@ -1,7 +1,7 @@
 /** Whose failures are counted together, and what is forgotten. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { lockOut } from '#node/platform/auth/lockout.ts';
+import { createLockout } from '#node/platform/auth/lockout.ts';
 
 function failuresUntilWait(attempt: (n: number) => number): number {
   for (let n = 0; n < 100; n++) if (attempt(n) > 0) return n;
@@ -10,13 +10,13 @@ function failuresUntilWait(attempt: (n: number) => number): number {
 
 describe('the lock-out', () => {
   it('counts an account from all addresses, and an address for all accounts', () => {
-    const byAccount = lockOut();
+    const byAccount = createLockout();
     assert.equal(
       failuresUntilWait((n) => byAccount.attempt('Anna', `192.0.2.${n}`, 0)),
       5,
     );
     assert.ok(byAccount.attempt('anna', '192.0.2.200', 0) > 0, 'in whatever case the name is written');
-    const byAddress = lockOut();
+    const byAddress = createLockout();
     assert.equal(
       failuresUntilWait((n) => byAddress.attempt(`name${n}`, '192.0.2.1', 0)),
       5,
@@ -24,20 +24,20 @@ describe('the lock-out', () => {
   });
 
   it('takes a /64 of IPv6 for one address, and an IPv4 address for itself however it is written', () => {
-    const guard = lockOut();
+    const guard = createLockout();
     assert.equal(
       failuresUntilWait((n) => guard.attempt(`n${n}`, `2001:db8:0:1::${n}`, 0)),
       5,
     );
     assert.ok(guard.attempt('x', '2001:db8:0:1:ffff::1', 0) > 0);
     assert.equal(guard.attempt('x', '2001:db8:0:2::1', 0), 0);
-    const mapped = lockOut();
+    const mapped = createLockout();
     failuresUntilWait((n) => mapped.attempt(`n${n}`, '::ffff:192.0.2.9', 0));
     assert.ok(mapped.attempt('y', '192.0.2.9', 0) > 0);
   });
 
   it('doubles the wait up to a limit, and forgets after a day', () => {
-    const guard = lockOut();
+    const guard = createLockout();
     let now = 0;
     let last = 0;
     for (let n = 0; n < 30; n++) {
@@ -57,7 +57,7 @@ describe('the lock-out', () => {
   });
 
   it('ends after its time also where the clock was a year ahead', () => {
-    const guard = lockOut();
+    const guard = createLockout();
     const yearMs = 365 * 24 * 3_600_000;
     failuresUntilWait(() => guard.attempt('anna', '192.0.2.1', yearMs));
     const wait = guard.attempt('anna', '192.0.2.1', 1000);

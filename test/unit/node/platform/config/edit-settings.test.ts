@@ -12,7 +12,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { draftSettings, putBackSettings, writeSettings } from '#node/platform/config/edit-settings.ts';
+import {
+  draftSettings,
+  restorePreviousSettings,
+  writeSettings,
+} from '#node/platform/config/edit-settings.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 
@@ -135,7 +139,7 @@ describe('changing sealgate.yaml', () => {
     const settings = loadSettings(link, undefined);
     writeSettings(draftSettings(settings, [entry('node', 'b')]));
     assert.match(text(), /node: b/);
-    assert.ok(putBackSettings(settings));
+    assert.ok(restorePreviousSettings(settings));
     assert.equal(text(), WRITTEN);
     assert.deepEqual([statSync(file).mode & 0o777, lstatSync(link).isSymbolicLink()], [0o640, true]);
   });

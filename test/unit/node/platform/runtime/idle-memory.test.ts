@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { AFTER_START_MS, giveBackAtRest } from '#node/platform/runtime/idle-memory.ts';
+import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
 
 /** A thread that holds 20 MB and needs `needsMb`; `pass` lets seconds go by, and tells in which of them it gave back. */
 function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10) {
   mock.timers.enable({ apis: ['setTimeout'] });
   let [second, usedMs, heldMb] = [0, 0, needsMb + 10];
   const given: number[] = [];
-  giveBackAtRest(earlyMs, {
+  releaseMemoryWhenIdle(earlyMs, {
     usedMs: () => usedMs,
     heldBytes: () => heldMb * 1e6,
     giveBack() {

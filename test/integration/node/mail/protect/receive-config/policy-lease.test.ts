@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
 import { tellPolicyUntil } from '#node/mail/protect/receive-config/policy-lease.ts';
-import { askWord } from '#node/platform/ipc/value-socket.ts';
+import { readValue } from '#node/platform/ipc/value-socket.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { until } from '../../../../../support/gateway/until.ts';
 
@@ -43,7 +43,7 @@ async function toldFor(status: LogStatus, position: bigint): Promise<boolean> {
     20_000,
     () => 'no second look',
   );
-  const isTold = Number(await askWord(layout.policyUntilSocket)) > Date.now();
+  const isTold = Number(await readValue(layout.policyUntilSocket)) > Date.now();
   await stop();
   return isTold;
 }
@@ -51,7 +51,7 @@ async function toldFor(status: LogStatus, position: bigint): Promise<boolean> {
 describe('a gateway of a cluster', () => {
   it('may refuse for good while it has all that the quorum has', async () => {
     assert.equal(await toldFor(MEMBER, 7n), true);
-    assert.equal(await askWord(layout.policyUntilSocket), null, 'after its end it may not');
+    assert.equal(await readValue(layout.policyUntilSocket), null, 'after its end it may not');
   });
 
   it('may not while it lacks events, or nobody can tell it whether it does', async () => {

@@ -31,9 +31,9 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { changeDirectory } from '#node/platform/fetch/change-directory.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type {
-  DirectoryChangeEnd,
+  DirectoryChangeResult,
   DirectoryChanges,
-  DirectoryEnd,
+  DirectoryResult,
   DirectorySearch,
   FetchPort,
 } from '#node/platform/fetch/port.ts';
@@ -116,8 +116,9 @@ before(async () => {
 after(() => Promise.all([samba?.stop(), stage?.stop()]));
 
 const loopback = allowedRanges(['127.0.0.0/8']);
-const search = (wanted: DirectorySearch): Promise<DirectoryEnd> => searchDirectory(wanted, loopback);
-const change = (wanted: DirectoryChanges): Promise<DirectoryChangeEnd> => changeDirectory(wanted, loopback);
+const search = (wanted: DirectorySearch): Promise<DirectoryResult> => searchDirectory(wanted, loopback);
+const change = (wanted: DirectoryChanges): Promise<DirectoryChangeResult> =>
+  changeDirectory(wanted, loopback);
 
 const asked = (over: Partial<ServerRequest> = {}): ServerRequest => ({
   ...{ server: samba.secureUrl, startTls: false, authority: samba.certificate, user: AD_ADMIN },
