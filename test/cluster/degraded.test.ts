@@ -7,8 +7,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import type { MailPage } from '#node/admin/features/mail/messages/all-traces.ts';
-import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { dies } from '../support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';

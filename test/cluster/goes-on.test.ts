@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';

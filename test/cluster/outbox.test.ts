@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { after, before, describe, it } from 'node:test';
-import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
-import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { dies } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { ownersOf, untilTwoCopies } from '../support/cluster/two-copies.ts';

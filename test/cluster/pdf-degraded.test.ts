@@ -8,10 +8,10 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { Alarm } from '#node/admin/features/monitoring/status/alarms.ts';
-import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { dies } from '../support/cluster/kill-gateway.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';

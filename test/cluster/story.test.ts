@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';

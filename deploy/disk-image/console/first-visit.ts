@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
-import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { gatewayCommand } from './gateway-command.ts';

@@ -4,9 +4,12 @@ import { readConnectionRules } from '#domain/mail/connection-rules/connection-ru
 import { coverageGaps, gapWords } from '#domain/policy/coverage.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
-import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-port.ts';
-import type { DoorChanged, DoorState } from '#node/admin/features/mail/connection-rules/door-port.ts';
-import type { RuleBookState } from '#node/admin/features/policy/rules/policy-port.ts';
+import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-types.ts';
+import type {
+  DoorChanged,
+  DoorState,
+} from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import type { RuleBookState } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { RuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { difference, type Mapping, overlaid } from './difference.ts';
 import { knownOrganisation } from './domain-sections.ts';

@@ -12,9 +12,9 @@ import { type PdfPolicy, pdfPolicyDecider, pdfPolicySchema } from '#domain/partn
 import { type WebmailPolicy, webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import type { CertificateProfile } from '#domain/pki/certificates/certificate-profile.ts';
 import type { Seats } from '#domain/users/seats.ts';
-import type { DoorState } from '#node/admin/features/mail/connection-rules/door-port.ts';
-import type { ProfileRow } from '#node/admin/features/pki/authorities/issuance-port.ts';
-import { refusal } from '#node/admin/server/api/port-parts.ts';
+import type { DoorState } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import type { ProfileRow } from '#node/admin/features/pki/authorities/issuance-types.ts';
+import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { difference, overlaid } from './difference.ts';
 import {

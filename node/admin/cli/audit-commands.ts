@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { exportLog } from '#node/admin/audit/export-log.ts';
 import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import type { AuditReport } from '#node/admin/audit/verify-export.ts';
-import type { AuditPort, AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type { AuditPort, AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { withLedger } from './audit-history.ts';

@@ -4,7 +4,7 @@ import type {
   AuthorityRow,
   UndecidedAuthority,
   WaitingRequest,
-} from '#node/admin/features/pki/authorities/authorities-port.ts';
+} from '#node/admin/features/pki/authorities/authorities-types.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import {
   type Command,

@@ -8,7 +8,7 @@ import type {
   BackupPlanChange,
   BackupPlanRow,
   BackupState,
-} from '#node/admin/features/system/backup/backup-port.ts';
+} from '#node/admin/features/system/backup/backup-types.ts';
 import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import type { NamedRun } from '#projections/backups.ts';
 import { CommandFailed } from './admin-client.ts';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import type {
   CertificateDetail,
   CertificateRow,
-} from '#node/admin/features/pki/certificates/certificates-port.ts';
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { CommandFailed } from './admin-client.ts';

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import type { ImportJob, JobEntry } from '#node/admin/features/pki/imports/imports-port.ts';
+import type { ImportJob, JobEntry } from '#node/admin/features/pki/imports/imports-types.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type AdminClient, CommandFailed } from './admin-client.ts';
 import { entryLines } from './certs-import.ts';

@@ -1,7 +1,7 @@
 /** `sealgate certs import`: files of certificates and keys, each with its own result; one that cannot be read stops none. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { ImportEntry, ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { ImportEntry, ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
 import { type AdminClient, CommandFailed } from './admin-client.ts';
 import { type Command, timeText, UsageError } from './command.ts';

@@ -1,6 +1,6 @@
 /** `sealgate keys recover`: the keys that read somebody's old mail, listed, and written to one file. */
 import { writeFileSync } from 'node:fs';
-import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, needed, outFile, table, timeText, UsageError } from './command.ts';

@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import type { AnswerHint } from '#domain/mail/cloud-setup/answer-hints.ts';
 import type { GoogleStep } from '#domain/mail/cloud-setup/google-steps.ts';
-import type { CloudGuide, CloudScript } from '#node/admin/features/mail/cloud/cloud-guide-port.ts';
-import type { BounceAnswer, CloudServerRow } from '#node/admin/features/mail/cloud/cloud-port.ts';
-import type { TestFinding, TestState } from '#node/admin/features/mail/cloud/test-mail.ts';
+import type { CloudGuide, CloudScript } from '#node/admin/features/mail/cloud/cloud-guide-types.ts';
+import type { BounceAnswer, CloudServerRow } from '#node/admin/features/mail/cloud/cloud-types.ts';
+import type { TestFinding, TestState } from '#node/admin/features/mail/cloud/test-message.ts';
 import { cloudServer } from './cloud-commands.ts';
 import { type Command, outFile, printable, UsageError } from './command.ts';
 

@@ -1,7 +1,7 @@
 /** `sealgate cluster …`: what the cluster is, making one, letting others in, joining. */
 import { existsSync } from 'node:fs';
 import { votes } from '#domain/cluster/gateway-role.ts';
-import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';

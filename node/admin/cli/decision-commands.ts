@@ -1,7 +1,7 @@
 /** `sealgate trace ID --replay` and `sealgate policy compare`: decisions of before, made again. */
 
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import type { DraftComparison, Replay } from '#node/admin/features/policy/decisions/decisions-port.ts';
+import type { DraftComparison, Replay } from '#node/admin/features/policy/decisions/decisions-types.ts';
 import type { Effect } from '#node/admin/features/policy/records/changed-decision.ts';
 import type { ReplayDifference } from '#node/admin/features/policy/records/replay-decision.ts';
 import type { AdminClient } from './admin-client.ts';

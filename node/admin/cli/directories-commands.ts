@@ -4,7 +4,7 @@ import type {
   DirectoryRow,
   DirectoryTest,
   ServerFinding,
-} from '#node/admin/features/users/directory-sync/directories-port.ts';
+} from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { type Command, counted, namesLine, needed, printable, table, timeText } from './command.ts';
 import { notAskedLines } from './directory-commands.ts';
 import { haltLines } from './directory-sync-commands.ts';

@@ -6,7 +6,7 @@ import type {
   ImportedListRow,
   ImportPreview,
   Some,
-} from '#node/admin/features/users/directory/directory-port.ts';
+} from '#node/admin/features/users/directory/directory-types.ts';
 import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import {
   type Command,

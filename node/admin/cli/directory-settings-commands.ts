@@ -1,6 +1,6 @@
 /** `sealgate directories add` and `change`: how a directory of the company is reached, and what is taken from it. */
 import { type DirectorySettings, directoryKey, directorySchema } from '#domain/users/directories.ts';
-import type { DirectoryRow } from '#node/admin/features/users/directory-sync/directories-port.ts';
+import type { DirectoryRow } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Command, type CommandContext, needed, typedNumber, UsageError } from './command.ts';
 import { knownSettings, nameOf } from './named-directory.ts';

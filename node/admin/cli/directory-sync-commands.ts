@@ -4,7 +4,7 @@ import type {
   ClientCertificatesPreview,
   SyncPreview,
   WhyPassedOver,
-} from '#node/admin/features/users/directory-sync/directories-port.ts';
+} from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { type Command, counted, needed, printable } from './command.ts';
 import { notAskedLines, previewLines, someLines } from './directory-commands.ts';
 import { nameOf } from './named-directory.ts';

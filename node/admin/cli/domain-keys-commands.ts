@@ -1,5 +1,5 @@
 /** `sealgate domains …-keys`: the keys of whole mail domains, and of the company. */
-import type { SharedKeys } from '#node/admin/features/pki/domain-keys/domain-keys-port.ts';
+import type { SharedKeys } from '#node/admin/features/pki/domain-keys/domain-keys-types.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
 
 function domainOf({ words }: CommandContext): string {

@@ -7,7 +7,7 @@ import type {
   LimitRow,
   MissedMails,
   RefusedRow,
-} from '#node/admin/features/mail/connection-rules/door-port.ts';
+} from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { CommandFailed } from './admin-client.ts';
 import {

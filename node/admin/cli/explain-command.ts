@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
-import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-port.ts';
+import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import { CommandFailed } from './admin-client.ts';
 import { askedRuleLines } from './asked-rule-lines.ts';
 import { type Command, type CommandContext, needed, printable, typedNumber, UsageError } from './command.ts';

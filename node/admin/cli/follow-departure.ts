@@ -4,7 +4,7 @@
  * The cluster brings it about by itself (node/cluster/membership/member/own-departure.ts): whoever ends this changes nothing.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { ClusterStatus, DepartureRow } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterStatus, DepartureRow } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { type AdminClient, CommandFailed } from './admin-client.ts';

@@ -7,7 +7,7 @@ import type {
   HeldAct,
   HeldEverywhere,
   ReleaseOutcome,
-} from '#node/admin/features/mail/queue/queue-port.ts';
+} from '#node/admin/features/mail/queue/queue-types.ts';
 import {
   type Command,
   type CommandContext,

@@ -1,6 +1,6 @@
 /** `sealgate audit history`: all that happened to one certificate, key, person, rule or operator. */
 import { lineDifference } from '#node/admin/audit/line-difference.ts';
-import { type HistoryRow, THINGS } from '#node/admin/features/audit/log/audit-port.ts';
+import { type HistoryRow, THINGS } from '#node/admin/features/audit/log/audit-types.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, table, timeText, UsageError } from './command.ts';
 

@@ -1,7 +1,7 @@
 /** `sealgate cluster leave`, `remove` and `drain`: a member goes, or is emptied. What they ask for is done by the cluster. */
 
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/resident-keys-port.ts';
-import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-types.ts';
+import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, counted, needed, UsageError } from './command.ts';
 import { followDeparture } from './follow-departure.ts';

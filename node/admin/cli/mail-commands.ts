@@ -4,8 +4,8 @@ import type {
   DomainActResult,
   QueuedEverywhere,
   QueuedRow,
-} from '#node/admin/features/mail/queue/queue-port.ts';
-import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+} from '#node/admin/features/mail/queue/queue-types.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import {
   type Command,
   type CommandContext,

@@ -1,8 +1,8 @@
 /** `sealgate alarms …` and `sealgate flow`: what was wrong, who is told, and how much mail passed. */
 import { readFileSync } from 'node:fs';
-import type { MailFlow } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { MailFlow } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
-import type { ChannelRow, PastAlarm } from '#node/admin/features/monitoring/alerts/alarms-port.ts';
+import type { ChannelRow, PastAlarm } from '#node/admin/features/monitoring/alerts/alerts-types.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import {
   type Command,

@@ -1,6 +1,6 @@
 /** The directory of the company that a command names. */
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
-import type { DirectoryRow } from '#node/admin/features/users/directory-sync/directories-port.ts';
+import type { DirectoryRow } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { type CommandContext, UsageError } from './command.ts';
 
 export const nameOf = ({ words }: CommandContext): string => {

@@ -1,6 +1,6 @@
 /** `--at`: a command that shows log state shows it as it was at a past moment. */
 import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';
-import type { PastMoment, Slowly } from '#node/admin/features/audit/log/past-port.ts';
+import type { PastMoment, Slowly } from '#node/admin/features/audit/log/past-types.ts';
 import type { AdminClient } from './admin-client.ts';
 import { timeText, UsageError } from './command.ts';
 import { writtenTime } from './written-time.ts';

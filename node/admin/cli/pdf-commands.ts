@@ -2,7 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import type { PdfPairDetail, PdfPairRow, PdfStatistics } from '#node/admin/features/partners/pdf/pdf-port.ts';
+import type {
+  PdfPairDetail,
+  PdfPairRow,
+  PdfStatistics,
+} from '#node/admin/features/partners/pdf/pdf-types.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { CommandFailed } from './admin-client.ts';

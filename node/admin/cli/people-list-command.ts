@@ -1,6 +1,6 @@
 /** `sealgate people enroll-list`: everybody in a CSV or LDIF file, with a result for each. */
 import { readFileSync } from 'node:fs';
-import type { EnrolledEntry } from '#node/admin/features/users/users/people-port.ts';
+import type { EnrolledEntry } from '#node/admin/features/users/users/users-types.ts';
 import { type Command, UsageError } from './command.ts';
 
 export const peopleEnrollList: Command = {

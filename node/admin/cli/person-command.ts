@@ -1,5 +1,5 @@
 /** `sealgate people show`: what rules see of a person, where it is from, and which rules ask for it. */
-import type { PersonSource, PersonView } from '#node/admin/features/users/directory/person-view.ts';
+import type { PersonSource, PersonView } from '#node/admin/features/users/directory/user-view.ts';
 import { type Command, namesLine, printable, timeText, UsageError } from './command.ts';
 
 export const peopleShow: Command = {

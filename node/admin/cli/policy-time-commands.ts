@@ -1,6 +1,6 @@
 /** `sealgate policy schedule`, `unschedule` and `undo`: rules that come into force later, and those of before. */
 import { type CoverageGap, gapWords } from '#domain/policy/coverage.ts';
-import type { RuleBookState } from '#node/admin/features/policy/rules/policy-port.ts';
+import type { RuleBookState } from '#node/admin/features/policy/rules/policy-types.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, timeText, UsageError } from './command.ts';
 import { whose } from './policy-commands.ts';

@@ -1,5 +1,5 @@
 /** `sealgate people publish-certificates`: certificates of our people into the directory of the company. */
-import type { CertificatesPreview, Some } from '#node/admin/features/users/directory/directory-port.ts';
+import type { CertificatesPreview, Some } from '#node/admin/features/users/directory/directory-types.ts';
 import { type Command, needed, printable } from './command.ts';
 import { directoryServer } from './directory-commands.ts';
 

@@ -5,7 +5,7 @@
  * on another gateway or on the page, it is followed from where it is.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { ClusterStatus, PlannedReplacement } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterStatus, PlannedReplacement } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type {
   ReplacementRow,
   ReplacementStage,

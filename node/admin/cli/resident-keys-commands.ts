@@ -1,5 +1,5 @@
 /** `sealgate hsm keys`, `hsm find-keys` and `hsm new-keys`: private keys that live in the hardware security module. */
-import type { FoundHandles, ResidentKeys } from '#node/admin/features/pki/hsm-keys/resident-keys-port.ts';
+import type { FoundHandles, ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-types.ts';
 import { type Command, counted, needed, printable, table, UsageError } from './command.ts';
 
 const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;

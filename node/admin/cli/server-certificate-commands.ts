@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type {
   Installed,
   ServerRow,
-} from '#node/admin/features/system/server-certificates/server-certificates-port.ts';
+} from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
 

@@ -6,7 +6,7 @@ import type {
   SettingsPreview,
   SettingsState,
   WantedEntry,
-} from '#node/admin/features/system/settings/settings-port.ts';
+} from '#node/admin/features/system/settings/settings-types.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { type AdminClient, CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, UsageError } from './command.ts';

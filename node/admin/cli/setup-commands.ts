@@ -2,9 +2,9 @@
 import { stringify } from 'yaml';
 import { READY_BOOKS, readyBook } from '#domain/policy/ready-books.ts';
 import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';
-import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-port.ts';
+import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
 import type { Finding } from '#node/admin/features/system/setup/findings.ts';
-import type { SentTestMail, SetupPlan, SetupState } from '#node/admin/features/system/setup/setup-port.ts';
+import type { SentTestMail, SetupPlan, SetupState } from '#node/admin/features/system/setup/setup-types.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { CommandFailed } from './admin-client.ts';

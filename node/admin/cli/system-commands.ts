@@ -1,5 +1,5 @@
 /** `sealgate system …`: the machines, their run level, restart of a process, the log level. */
-import type { MachineRow } from '#node/admin/features/system/host/system-port.ts';
+import type { MachineRow } from '#node/admin/features/system/host/system-types.ts';
 import {
   type Command,
   type CommandContext,

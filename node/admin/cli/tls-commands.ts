@@ -5,7 +5,7 @@ import type {
   WayCheck,
   WaySafety,
   WayStatistics,
-} from '#node/admin/features/mail/tls-out/tls-out-port.ts';
+} from '#node/admin/features/mail/tls-out/tls-out-types.ts';
 import { type Command, counted, printable, table, typedNumber, UsageError } from './command.ts';
 
 const SAFETY: Readonly<Record<WaySafety, string>> = {

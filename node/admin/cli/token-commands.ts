@@ -1,5 +1,5 @@
 /** `sealgate tokens …` and `sealgate api describe`: the API for machines. */
-import type { TokenRow } from '#node/admin/server/rest/tokens-port.ts';
+import type { TokenRow } from '#node/admin/server/rest/tokens-types.ts';
 import { type Command, needed, table, timeText, typedNumber, UsageError } from './command.ts';
 
 const tokensList: Command = {

@@ -5,8 +5,8 @@ import type {
   MailStory,
   SilentGateway,
   TraceOrigin,
-} from '#node/admin/features/mail/messages/all-traces.ts';
-import type { PlainAnswer } from '#node/admin/features/mail/messages/plain-answer.ts';
+} from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { PlainAnswer } from '#node/admin/features/mail/messages/explain-outcome.ts';
 import type { TimelineEntry } from '#node/admin/features/mail/messages/timeline.ts';
 import { causeOf, MAIL_STATES, type MailRow, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
 import { LEFT_WORDS } from '#node/admin/features/mail/messages/trace-terms.ts';

@@ -1,5 +1,5 @@
 /** What an operator has to know about a gateway's messages before it is removed. */
-import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { uncopiedText } from '#node/admin/features/system/cluster/uncopied-messages.ts';
 
 const HAND_BACK = 'keep its data folder: sealgate cluster join in that folder hands them back to the cluster';

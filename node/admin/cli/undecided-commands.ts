@@ -1,7 +1,7 @@
 /** Commands about certificates that wait for an operator: conflicts, imports that broke off, requests without an answer. */
-import type { WaitingRequest } from '#node/admin/features/pki/authorities/authorities-port.ts';
-import type { Conflict } from '#node/admin/features/pki/certificates/certificates-port.ts';
-import type { UnfinishedImport } from '#node/admin/features/pki/imports/imports-port.ts';
+import type { WaitingRequest } from '#node/admin/features/pki/authorities/authorities-types.ts';
+import type { Conflict } from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { UnfinishedImport } from '#node/admin/features/pki/imports/imports-types.ts';
 import { type Command, needed, table, timeText, UsageError } from './command.ts';
 import { longList, pagedRows, shownOf } from './list-options.ts';
 

@@ -1,5 +1,5 @@
 /** The rows of the queue or the hold for the command line, and what they lack. */
-import type { HeldEverywhere, QueuedEverywhere } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { HeldEverywhere, QueuedEverywhere } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { CommandContext } from './command.ts';
 import { followedPages, orderIn, type SortWords, shownOf } from './list-options.ts';
 

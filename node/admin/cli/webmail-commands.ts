@@ -3,7 +3,7 @@ import type { WebmailPolicy } from '#domain/partners/webmail/webmail-policy.ts';
 import type {
   WebmailServerRow,
   WebmailStatistics,
-} from '#node/admin/features/partners/webmail/webmail-port.ts';
+} from '#node/admin/features/partners/webmail/webmail-types.ts';
 import { type Command, needed, table, timeText, UsageError } from './command.ts';
 
 const GIGABYTE = 1024 ** 3;

@@ -11,10 +11,10 @@ import type { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { flowMetrics } from '#node/admin/features/monitoring/metrics/flow-metrics.ts';
 import { isReady } from '#node/admin/features/monitoring/status/alarms.ts';
-import type { GatewayStatus, StatusPort } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { GatewayStatus, StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import { CLUSTER_CONDITIONS } from '#node/admin/features/system/cluster/cluster-condition.ts';
-import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
 export interface HealthSources {

@@ -2,20 +2,20 @@
 import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { stampLook } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
-import { digestLook } from '#node/admin/features/mail/queue/held-digest.ts';
+import { digestLook } from '#node/admin/features/mail/queue/quarantine-digest.ts';
 import { hsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { publishDue } from '#node/admin/features/policy/rules/publish-when-due.ts';
-import { recordNotedActs } from '#node/admin/features/system/host/act-record.ts';
-import { applianceKeeper, undoneRecorder } from '#node/admin/features/system/network/network-adapter.ts';
+import { recordNotedActs } from '#node/admin/features/system/host/action-record.ts';
+import { applianceKeeper, undoneRecorder } from '#node/admin/features/system/network/network-service.ts';
 import { renewDue } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
-import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-adapter.ts';
-import { directoriesLook } from '#node/admin/features/users/directory-sync/keep-synchronised.ts';
-import { finishErasures } from '#node/admin/features/users/erasure/erasure-adapter.ts';
+import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
+import { directoriesLook } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import type { PortSources } from './admin-ports.ts';
+import type { PortSources } from './services.ts';
 
 /** For cheap jobs that an operator may be waiting for. Work that shutdown cuts off is resumed after the next start. */
 const PROMPTLY = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true };

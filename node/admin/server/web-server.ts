@@ -9,9 +9,9 @@ import { fastifyTRPCPlugin } from '@trpc/server/adapters/fastify';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { SessionParts } from '#node/admin/features/access/operators/sessions.ts';
 import { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
-import type { Reach } from '#node/admin/features/access/organisations/scoped-ports.ts';
+import type { Reach } from '#node/admin/features/access/organisations/scoped-services.ts';
 import { serveLogDownload } from '#node/admin/features/audit/log-export/log-download.ts';
-import type { AllTraces } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { AllTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import type { AdminContext, AdminPorts, Caller } from '#node/admin/server/api/context.ts';
 import {
@@ -23,7 +23,7 @@ import {
   refuseForged,
   SYSTEM_USER_HEADER,
 } from '#node/admin/server/api/request-guard.ts';
-import { serveMachines } from '#node/admin/server/rest/serve-machines.ts';
+import { serveMachines } from '#node/admin/server/rest/rest-server.ts';
 import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
 import { type Publications, servePublications } from '#node/partners/key-server/lists/serve-publications.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
@@ -32,9 +32,9 @@ import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import { ownSocket } from '#node/platform/ipc/own-socket.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { ACCESS_RULES, adminRouter } from './admin-router.ts';
+import { servePage } from './admin-ui.ts';
 import { serveHealth } from './health.ts';
 import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
-import { servePage } from './page.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000; // An import of 10 MB over a slow line.
 const USER_CHARS_MAX = 64; // Of a user of the machine; Linux takes 32.

@@ -8,9 +8,9 @@ export const PEER_QUERY_TIMEOUT_MS = 3000;
 export const PEER_ACTION_TIMEOUT_MS = 10_000;
 
 export interface OthersCalls {
-  /** JSON out, JSON back (node/admin/features/mail/messages/trace-question.ts); null when that gateway did not answer. */
+  /** JSON out, JSON back (node/admin/features/mail/messages/trace-query.ts); null when that gateway did not answer. */
   trace: { node: string; question: string; withinMs?: number | undefined };
-  /** The same about mails that wait there, and what is to be done with them (node/admin/features/mail/queue/waiting-question.ts). */
+  /** The same about mails that wait there, and what is to be done with them (node/admin/features/mail/queue/queue-protocol.ts). */
   waiting: { node: string; question: string; withinMs: number };
   /** Gives a DrainState, null when that gateway (or this one) did not answer. */
   drain: { node: string };

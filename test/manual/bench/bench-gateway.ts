@@ -3,7 +3,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 
 export const SENDER = 'alice@example.org';

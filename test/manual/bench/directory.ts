@@ -1,7 +1,7 @@
 /** P32: a directory of 100,000 people, read from OpenLDAP with a seat for each: the first time, and again without a change. */
 import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';

@@ -3,7 +3,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
-import type { MailPage } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';

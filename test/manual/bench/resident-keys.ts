@@ -2,7 +2,7 @@
  * P3 with resident keys: S/MIME sign + encrypt end to end, RSA-2048, with the sender's signing key in SoftHSM, against a sender of the
  * same gateway whose key is in the log.
  */
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/resident-keys-port.ts';
+import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-types.ts';
 import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 import { benchGateway, importFile, PARTNER, protectedBy } from './bench-gateway.ts';
 import { type BenchRow, inTurns, rowOf } from './bench-row.ts';

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import pino from 'pino';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { idOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
 import type { TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
-import { idOf } from '#node/admin/features/mail/messages/trace-story.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const MAILS = Number(process.env.SEALGATE_BENCH_TRACES ?? 1_000_000);

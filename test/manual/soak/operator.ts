@@ -1,6 +1,6 @@
 /** Somebody at the admin page during a soak: looks at what the pages ask for, releases held mail, and changes things. */
 
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { IDLE_HEADER } from '#node/admin/server/api/request-guard.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';

@@ -13,7 +13,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
-import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { freePort } from '../free-port.ts';
 import { type Gateway, runGateway } from '../gateway/run-gateway.ts';

@@ -1,5 +1,5 @@
 /** Messages that stay in a cluster: quarantined by a rule, or deferred by the next hop. */
-import type { RuleBookState } from '#node/admin/features/policy/rules/policy-port.ts';
+import type { RuleBookState } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { submit } from '../gateway/submit.ts';
 import type { ScratchCluster } from './run-cluster.ts';

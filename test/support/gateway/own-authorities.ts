@@ -1,6 +1,6 @@
 /** The authorities of the gateway under test: the root, which partners are given, and those below it. PEM. */
 
-import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { Gateway } from './run-gateway.ts';
 

@@ -7,8 +7,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { momentOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import { type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
-import { momentOf } from '#node/admin/features/mail/messages/trace-story.ts';
 import { degraded, glanceOf, pairWithWitness, single } from '../../support/node/admin/server/demo-cluster.ts';
 import { healthy } from '../../support/node/admin/server/demo-ports.ts';
 import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';

@@ -8,7 +8,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { until } from '../../support/gateway/until.ts';
 import { HELD_ID, journals, MAIL_ID, WAITING_ID } from '../../support/node/admin/server/trace-fixture.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';

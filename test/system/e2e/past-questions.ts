@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { NOTICE_KINDS } from '#domain/partners/notices/notice-template.ts';
 import type { AdminClient } from '#node/admin/cli/admin-client.ts';
-import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import { AS_IT_WAS } from '../../support/node/admin/server/declared-procedures.ts';
 import { ALICE, PAUL, type Things } from './past-changes.ts';

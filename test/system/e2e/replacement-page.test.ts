@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { ClusterMemberRow } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterMemberRow } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { degraded, newcomer, pairWithWitness } from '../../support/node/admin/server/demo-cluster.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';

@@ -10,7 +10,7 @@ import type {
   CertificateDetail,
   CertificateRow,
   ImportReport,
-} from '#node/admin/features/pki/certificates/certificates-port.ts';
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';

@@ -26,7 +26,7 @@ import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { backupName, readBackupName } from '#node/admin/backup/format/backup-name.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
-import type { BackupState } from '#node/admin/features/system/backup/backup-port.ts';
+import type { BackupState } from '#node/admin/features/system/backup/backup-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';

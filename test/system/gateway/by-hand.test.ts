@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
-import type { MailStory } from '#node/admin/features/mail/messages/all-traces.ts';
-import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
+import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';

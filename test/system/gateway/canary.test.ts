@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { decryptKey, readPrivateKey } from 'openpgp';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
-import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

@@ -14,7 +14,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
-import type { MailFlow } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { MailFlow } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { AlarmMessage } from '#node/admin/features/monitoring/alerts/alarm-messages.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Rsyslog, rsyslog } from '../../support/gateway/rsyslog.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

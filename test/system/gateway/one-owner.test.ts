@@ -8,7 +8,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import { childrenOf } from '../../support/fault/process-tree.ts';
 import { freePort } from '../../support/free-port.ts';

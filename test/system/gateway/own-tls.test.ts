@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
-import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { certificatePath, keyPath } from '#node/pki/tls/certificate-folder.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';

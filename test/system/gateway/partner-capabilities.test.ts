@@ -8,11 +8,11 @@ import { createPrivateKey, sign as signWith } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type {
   CertificateDetail,
   ImportReport,
-} from '#node/admin/features/pki/certificates/certificates-port.ts';
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { micalgOf, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';

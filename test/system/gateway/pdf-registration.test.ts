@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import { type PdfPolicy, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { openLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { registerPartner } from '#node/partners/pdf-passwords/registration.ts';
 import { keysClient } from '#node/pki/keys/client.ts';

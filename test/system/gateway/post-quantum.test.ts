@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { wholeOf } from '#node/formats/crypto/cms/content.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/judge-signer.ts';

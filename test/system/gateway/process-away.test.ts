@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Alarm } from '#node/admin/features/monitoring/status/alarms.ts';
-import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { freePort } from '../../support/free-port.ts';
 import { keepAway } from '../../support/gateway/keep-away.ts';

@@ -10,11 +10,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-port.ts';
 import {
   keepStandingOrder,
   standingOrder,
-} from '#node/admin/features/system/server-certificates/standing-order.ts';
+} from '#node/admin/features/system/server-certificates/acme-order.ts';
+import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

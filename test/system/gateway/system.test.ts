@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import type { MachineRow } from '#node/admin/features/system/host/system-port.ts';
+import type { MachineRow } from '#node/admin/features/system/host/system-types.ts';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import { type SupervisorClient, supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';

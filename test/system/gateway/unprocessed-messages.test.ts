@@ -8,7 +8,7 @@ import { readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, it } from 'node:test';
-import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { addressesOnHold } from '#node/cluster/shadow/waiting-messages.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

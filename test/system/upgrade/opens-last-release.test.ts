@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { releaseClock } from './release-clock.ts';

@@ -7,9 +7,9 @@ import { doorDecider } from '#domain/mail/connection-rules/connection-policy.ts'
 import { DISPENSABLE, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
 import type { CommandContext } from '#node/admin/cli/command.ts';
 import { doorExplain } from '#node/admin/cli/door-commands.ts';
-import { doorPort } from '#node/admin/features/mail/connection-rules/door-adapter.ts';
-import type { DoorQuestion } from '#node/admin/features/mail/connection-rules/door-port.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import { doorPort } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import type { DoorQuestion } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 const page = readFileSync('docs/guides/mail-flow.md', 'utf8');

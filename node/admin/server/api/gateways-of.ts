@@ -1,6 +1,6 @@
 /** The gateways that hold keys, today or at a past moment. A witness holds none. */
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { PortParts } from './port-parts.ts';
+import type { PortParts } from './service-deps.ts';
 
 export async function gatewaysOf(
   parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view'> },

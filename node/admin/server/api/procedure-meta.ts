@@ -58,7 +58,7 @@ interface Declaration {
   readonly roles?: readonly OperatorRole[] | 'all';
   /**
    * `organisation`: also open to operators who are restricted to one organisation. The handler must then show and change that
-   * organisation's data only (node/admin/features/access/organisations/scoped-ports.ts). `gateway`: closed to them.
+   * organisation's data only (node/admin/features/access/organisations/scoped-services.ts). `gateway`: closed to them.
    */
   readonly scope: 'gateway' | 'organisation';
   /**

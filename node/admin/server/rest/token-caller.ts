@@ -4,7 +4,7 @@ import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import type { AdminPorts, Caller } from '#node/admin/server/api/context.ts';
 import { Problem } from './problem.ts';
 import { METRICS_SCOPE, scopeWordsFor } from './token-scope.ts';
-import type { TokenRow } from './tokens-port.ts';
+import type { TokenRow } from './tokens-types.ts';
 
 export interface TokenCaller {
   readonly caller: Caller;

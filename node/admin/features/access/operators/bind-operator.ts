@@ -4,11 +4,11 @@ import { credentialsDecider, credentialsStream, type Identity } from '#domain/ad
 import { isRole } from '#domain/admin/operators/role.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { OperatorsPort } from './operators-port.ts';
+import { type Person, valuesOf } from './oidc-client.ts';
+import type { OperatorsPort } from './operators-types.ts';
 import { hashPassword } from './password.ts';
-import { type Person, valuesOf } from './provider-client.ts';
 import type { Account } from './sessions.ts';
-import { ownActor, record, type SignInParts } from './sign-in-parts.ts';
+import { ownActor, record, type SignInParts } from './sign-in-deps.ts';
 
 const ID_CHARS_MAX = 64; // domain/admin/operators/operator.ts
 const NAME_CHARS_MAX = 200;

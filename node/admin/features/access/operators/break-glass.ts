@@ -7,10 +7,10 @@ import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-s
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
 import { bind } from './bind-operator.ts';
-import type { OperatorsPort } from './operators-port.ts';
+import type { OperatorsPort } from './operators-types.ts';
 import { hashPassword, readablePassword } from './password.ts';
 import { knownSessions, rowOf, type SessionParts, type SessionRow } from './sessions.ts';
-import { attempt, record } from './sign-in-parts.ts';
+import { attempt, record } from './sign-in-deps.ts';
 
 const ID = 'break-glass';
 

@@ -15,7 +15,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { attempt, inTime, type SignInParts } from './sign-in-parts.ts';
+import { attempt, inTime, type SignInParts } from './sign-in-deps.ts';
 
 const AGAIN_MS = 5_000; // A sign-out must reach the other gateways soon after they are back.
 const FACTS_MAX = 2_000; // About 1 MB. Beyond that, those of sessions that are long over are given up.

@@ -12,9 +12,9 @@ import {
   sessionDecider,
 } from '#domain/admin/operators/session.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { OperatorsPort } from './operators-port.ts';
+import type { OperatorsPort } from './operators-types.ts';
 import type { SessionOutbox } from './session-outbox.ts';
-import type { SignInParts } from './sign-in-parts.ts';
+import type { SignInParts } from './sign-in-deps.ts';
 
 export interface SessionParts extends SignInParts {
   readonly outbox: SessionOutbox;

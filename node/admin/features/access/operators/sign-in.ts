@@ -4,11 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { hasFactor } from '#domain/admin/operators/credentials.ts';
 import { isRunning, SESSION_IDLE_MS, type SignInMethod } from '#domain/admin/operators/session.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
+import { seenInCluster } from '#node/admin/server/api/cluster-sync.ts';
 import type { Caller } from '#node/admin/server/api/context.ts';
-import { seenInCluster } from '#node/admin/server/api/seen-in-cluster.ts';
-import type { OperatorRow, OperatorsPort } from './operators-port.ts';
-import { Proofs, type Shown } from './proofs.ts';
-import { type ProviderSignIn, providerSignIn } from './provider-sign-in.ts';
+import { Proofs, type Shown } from './authenticator.ts';
+import { type ProviderSignIn, providerSignIn } from './oidc-sign-in.ts';
+import type { OperatorRow, OperatorsPort } from './operators-types.ts';
 import {
   type Account,
   digestOf,
@@ -19,7 +19,7 @@ import {
   sessionOf,
   stampOf,
 } from './sessions.ts';
-import { ownActor } from './sign-in-parts.ts';
+import { ownActor } from './sign-in-deps.ts';
 
 const TOKEN_BYTES = 32;
 /** Use is recorded this seldom, not for each request. So a session ends up to this much before its idle time is over, never after. */

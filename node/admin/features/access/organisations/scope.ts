@@ -1,6 +1,6 @@
 /** What belongs to one organisation: by its mail domains. */
 
-import { addressOf, domainOf } from '#node/admin/features/users/users/typed-address.ts';
+import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

@@ -6,10 +6,10 @@
 import type {
   CertificateRow,
   CertificatesPort,
-} from '#node/admin/features/pki/certificates/certificates-port.ts';
-import { page } from '#node/admin/server/api/port-parts.ts';
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
+import { page } from '#node/admin/server/api/service-deps.ts';
 import { notFound, type Scope } from './scope.ts';
-import { whole } from './scoped-people.ts';
+import { whole } from './scoped-users.ts';
 
 type ScopedCertificates = Pick<
   CertificatesPort,

@@ -3,11 +3,11 @@
  *
  * Of a mail from outside to two organisations each sees its own part, as if the other had not been named.
  */
-import type { TraceView } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { TraceView } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailParts } from '#node/admin/features/mail/messages/trace-records.ts';
 import { foundByTerms } from '#node/admin/features/mail/messages/trace-search.ts';
 import { termsOf } from '#node/admin/features/mail/messages/trace-terms.ts';
-import type { HeldAct, QueuePort } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { HeldAct, QueuePort } from '#node/admin/features/mail/queue/queue-types.ts';
 import { notFound, type Scope } from './scope.ts';
 
 /** What is found is compared once more with what is seen: a search must not tell who else got the mail. */

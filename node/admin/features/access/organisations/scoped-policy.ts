@@ -1,5 +1,5 @@
 /** The rule book of one organisation, for its own operators: whatever they ask for, it is theirs. */
-import type { PolicyPort } from '#node/admin/features/policy/rules/policy-port.ts';
+import type { PolicyPort } from '#node/admin/features/policy/rules/policy-types.ts';
 import { notFound, type Scope } from './scope.ts';
 
 export function scopedPolicy(policy: PolicyPort, { organisation }: Scope): PolicyPort {

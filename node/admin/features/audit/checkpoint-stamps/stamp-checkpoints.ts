@@ -11,7 +11,7 @@ import {
 } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { type PortParts, seen } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, seen } from '#node/admin/server/api/service-deps.ts';
 import { askTimeStamp, type TimeStampPorts } from '#node/pki/time-stamps/request-time-stamp.ts';
 import { appendSurely, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
 

@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { type ExportSource, exportPieces } from '#node/admin/audit/export-log.ts';
-import type { LogExportPort } from './log-export-procedures.ts';
+import type { LogExportPort } from './log-export-router.ts';
 
 const PATH = '/log-export/';
 const TICKET_MS = 60_000; // The page fetches it at once.

@@ -6,17 +6,17 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
-import type { AskGateways } from '#node/admin/features/mail/messages/all-traces.ts';
-import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
+import type { AskGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { wayDigest } from '#node/storage/queue/cloud-file.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
-import type { CloudTests } from './cloud-adapter.ts';
-import type { BounceAnswer, CloudPort } from './cloud-port.ts';
+import type { CloudTests } from './cloud-service.ts';
+import type { BounceAnswer, CloudPort } from './cloud-types.ts';
 
 const ANSWER_WAIT_MS = 60_000; // As long as somebody looks at a page that works.
 const POLL_MS = 250;

@@ -7,7 +7,7 @@ import type { FindRule } from '#domain/mail/connection-rules/compiled-rules.ts';
 import { replyLine } from '#domain/mail/connection-rules/explain-connection.ts';
 import { DOOR_REFUSALS, type Refusal } from '#domain/mail/connection-rules/rejections.ts';
 import { newLines } from '#node/storage/trace/journal-tail.ts';
-import type { MissedMails, RefusedRow } from './door-port.ts';
+import type { MissedMails, RefusedRow } from './connection-rules-types.ts';
 
 const record = z.object({
   atMs: z.number(),

@@ -2,8 +2,8 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { HeldTraces } from './held-traces.ts';
-import { traceQuestionSchema } from './trace-question.ts';
+import type { HeldTraces } from './local-traces.ts';
+import { traceQuestionSchema } from './trace-query.ts';
 
 export function serveTraces(
   layout: Layout,

@@ -1,5 +1,6 @@
 /** The story of one mail as a list of moments, oldest first, with how long each took since the one before. Pure. */
 
+import { outcomeOf } from './build-trace.ts';
 import {
   causeOf,
   type DeliveryAttempt,
@@ -8,7 +9,6 @@ import {
   type RecipientTrace,
 } from './trace-model.ts';
 import type { MailParts } from './trace-records.ts';
-import { outcomeOf } from './trace-story.ts';
 
 export interface TimelineEntry {
   readonly atMs: number;

@@ -16,11 +16,11 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { idOf, momentOf, timeText } from './build-trace.ts';
 import { withRecords } from './trace-parts.ts';
 import type { Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './trace-records.ts';
 import { searchTraces, type TraceFinds, type TraceSearch, termPrefix } from './trace-search.ts';
-import { idOf, momentOf, timeText } from './trace-story.ts';
 import { termsOf } from './trace-terms.ts';
 
 const FORMAT = '2'; // Of the keys.

@@ -3,8 +3,9 @@
  *
  * What can happen again and again is bounded: the last records of the mail are kept, and beside them the last one of each recipient.
  */
+
+import { outcomeOf } from './build-trace.ts';
 import type { Decided, EarlierHold, MailboxRecord, MailParts, Sent, TraceRecord } from './trace-records.ts';
-import { outcomeOf } from './trace-story.ts';
 
 const HOLDS_KEPT = 100;
 const LOOKS_KEPT = 40; // The last ones are shown.

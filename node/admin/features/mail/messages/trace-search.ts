@@ -6,6 +6,7 @@
  * that begins very many things is no list: the mails that fit the rest are looked at one by one.
  */
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { idOf, momentOf, timeText } from './build-trace.ts';
 import type { MailState } from './trace-model.ts';
 import {
   anyOf,
@@ -18,7 +19,6 @@ import {
   storedPostings,
 } from './trace-postings.ts';
 import type { MailParts } from './trace-records.ts';
-import { idOf, momentOf, timeText } from './trace-story.ts';
 import {
   bareMessageId,
   type LeftWord,

@@ -1,7 +1,8 @@
 /** By what a mail can be found: terms of a field and a value, in lower case. Pure. */
+
+import { traceOf } from './build-trace.ts';
 import { stateOf } from './trace-model.ts';
 import type { MailParts } from './trace-records.ts';
-import { traceOf } from './trace-story.ts';
 
 /** How a copy left. `untouched`: as it came, perhaps protected by its sender. */
 export const LEFT_AS = ['smime', 'openpgp', 'pdf', 'webmail', 'signed', 'clear', 'untouched'] as const;

@@ -1,9 +1,9 @@
 /** Held mails go on only with a second person's consent, where the company demands it. One approval covers the mails of one request. */
 
-import { withConsent } from '#node/admin/features/access/approvals/with-consent.ts';
+import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
-import type { QueuePort } from './queue-port.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { QueuePort } from './queue-types.ts';
 
 export function guardedRelease(queue: QueuePort, parts: PortParts): QueuePort {
   function guarded<T>(

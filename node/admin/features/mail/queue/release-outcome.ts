@@ -1,11 +1,11 @@
 /** Waits until a quarantined message has been processed again, and finds out where it went. */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { HeldTraces } from '#node/admin/features/mail/messages/held-traces.ts';
+import type { HeldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { causeOf } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { isBeingReleased } from '#node/storage/spool/hold-folder.ts';
-import { heldRow, heldRows } from './held-mails.ts';
-import type { HeldRow, ReleaseOutcome } from './queue-port.ts';
+import { heldRow, heldRows } from './quarantined-messages.ts';
+import type { HeldRow, ReleaseOutcome } from './queue-types.ts';
 
 const TIMEOUT_MS = 7000; // Below the time that another gateway waits for this one.
 const POLL_MS = 100;

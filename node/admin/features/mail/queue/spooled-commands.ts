@@ -1,9 +1,9 @@
 /**
- * Queue commands for messages that `protect` has not processed yet (spooled-mails.ts). `stop` moves one to the quarantine, and
+ * Queue commands for messages that `protect` has not processed yet (spooled-messages.ts). `stop` moves one to the quarantine, and
  * a bounce goes through it. Every change is on disk before its outcome is returned.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { HeldTraces } from '#node/admin/features/mail/messages/held-traces.ts';
+import type { HeldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
@@ -11,10 +11,10 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';
 import { askRelease, dropHeld, holdIdOf, isBeingReleased } from '#node/storage/spool/hold-folder.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import type { DomainActRequest } from './queue-port.ts';
-import { isAddressIn, waitingIn } from './queued-mails.ts';
+import type { DomainActRequest } from './queue-types.ts';
+import { isAddressIn, waitingIn } from './queued-messages.ts';
 import { releaseOutcome } from './release-outcome.ts';
-import type { SpooledMail } from './spooled-mails.ts';
+import type { SpooledMail } from './spooled-messages.ts';
 
 const WORKER_WAIT_MS = 4000; // For an attempt that is running.
 const RESPONSE_MS = 8000; // Below the time that another gateway waits for this one.

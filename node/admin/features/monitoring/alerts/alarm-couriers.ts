@@ -6,7 +6,7 @@
  */
 import { createHash, createHmac } from 'node:crypto';
 import type { AlarmChannel } from '#domain/admin/operators/alarm-channels.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';

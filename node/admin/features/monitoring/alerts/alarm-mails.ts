@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { type EndingMail, sendEndingMail } from '#node/mail/protect/notices/internal-notice.ts';

@@ -2,7 +2,7 @@
 
 import type { AlarmSource, ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
-import type { AlarmsParts } from './alarms-adapter.ts';
+import type { AlarmsParts } from './alerts-service.ts';
 
 const PLACE = { severity: 'amber', page: '/system/alarms', of: 'gateway' } as const;
 

@@ -3,7 +3,7 @@
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { SENTENCES } from './alarm-sentences.ts';
 import { type Alarm, type AlarmCode, alarmsOf } from './alarms.ts';
-import type { GatewayStatus } from './status-port.ts';
+import type { GatewayStatus } from './status-types.ts';
 
 type Place = Pick<ToldAlarm, 'page' | 'of'>;
 

@@ -1,12 +1,12 @@
 /** Certificates and public keys as files. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import type { ExportedFile, ExportFormat } from './certificates-port.ts';
+import type { ExportedFile, ExportFormat } from './certificates-types.ts';
 import { exportName } from './export-name.ts';
 import { findCertificate } from './known-certificates.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';

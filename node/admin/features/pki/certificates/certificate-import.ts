@@ -6,15 +6,14 @@
  */
 
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { type LoneRevocation, loneRevocations } from '#node/formats/crypto/openpgp/lone-revocations.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
-import type { ImportEntry, ImportReport } from './certificates-port.ts';
-import { equipWithBest } from './equip-imported.ts';
+import type { ImportEntry, ImportReport } from './certificates-types.ts';
 import { importCertificate, lookAtCertificate } from './import-certificate.ts';
 import { importOwnOpenPgp, type OpenedOpenPgpKey, openOpenPgpKey } from './import-openpgp-keys.ts';
 import { importPartnerKey, lookAtPartnerKey } from './import-partner-key.ts';
@@ -25,6 +24,7 @@ import {
   openPrivateKey,
   refusedKey,
 } from './import-smime-keys.ts';
+import { equipWithBest } from './provision-imported.ts';
 
 interface ImportRequest {
   readonly fileName: string;

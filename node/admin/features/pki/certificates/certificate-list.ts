@@ -2,12 +2,12 @@
  * One page of all certificates and keys. What is asked for is found in the read models' own facts; only the rows that are
  * shown are judged, so a page costs nearly the same with a hundred certificates and with a hundred thousand.
  */
-import { type PortParts, page } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, page } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowParts } from './certificate-rows.ts';
-import type { CertificateRow, CertificatesPort } from './certificates-port.ts';
+import type { CertificateRow, CertificatesPort } from './certificates-types.ts';
 import { ownAuthorities } from './known-certificates.ts';
 
 /** With what it can be sorted by. */

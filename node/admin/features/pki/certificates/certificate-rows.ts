@@ -6,7 +6,7 @@ import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import type { CertificateRow } from './certificates-port.ts';
+import type { CertificateRow } from './certificates-types.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 
 export interface RowParts {

@@ -5,9 +5,9 @@
 import { randomUUID } from 'node:crypto';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { addressOf } from '#node/admin/features/users/users/typed-address.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { openPgpEquipment } from './lazy-openpgp.ts';
 

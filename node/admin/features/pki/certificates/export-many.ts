@@ -5,10 +5,10 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { kindOf } from './certificate-rows.ts';
-import type { CertificatesPort, ExportedFile } from './certificates-port.ts';
+import type { CertificatesPort, ExportedFile } from './certificates-types.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
 

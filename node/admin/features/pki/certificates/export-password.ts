@@ -1,8 +1,8 @@
 /** The password of a file with private keys. Without one the consent is asked for, where one is needed, and nothing leaves. */
 
-import { askConsent, type GuardedDeed } from '#node/admin/features/access/approvals/with-consent.ts';
+import { askConsent, type GuardedDeed } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 
 const PASSWORD_CHARS_MIN = 8; // It protects private keys on their way to another program.
 

@@ -6,13 +6,13 @@ import {
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal } from '#node/admin/server/api/port-parts.ts';
+import { metaOf, type PortParts, refusal } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import type { ImportEntry } from './certificates-port.ts';
-import { AUTHORITY_WITH_ADDRESS, NO_ADDRESS, UNTRUSTED_AUTHORITY } from './import-words.ts';
+import type { ImportEntry } from './certificates-types.ts';
+import { AUTHORITY_WITH_ADDRESS, NO_ADDRESS, UNTRUSTED_AUTHORITY } from './import-notes.ts';
 import { isTrustedAuthority } from './known-certificates.ts';
 
 export async function importCertificate(

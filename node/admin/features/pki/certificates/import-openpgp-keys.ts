@@ -1,14 +1,14 @@
 /** OpenPGP keys of a file, private and public ones, each judged alone. */
 
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-abilities.ts';
 import type { OneKey } from '#node/formats/crypto/openpgp/split-keys.ts';
 import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
-import type { ImportEntry } from './certificates-port.ts';
+import type { ImportEntry } from './certificates-types.ts';
+import { ownKeyNote } from './import-notes.ts';
 import { type Destination, newDestination, notOurs, recordOwnKey } from './import-own-key.ts';
 import { refusedKey } from './import-smime-keys.ts';
-import { ownKeyNote } from './import-words.ts';
 import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
 /** A private key that its passphrase opened. */

@@ -18,7 +18,7 @@ import {
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal } from '#node/admin/server/api/port-parts.ts';
+import { metaOf, type PortParts, refusal } from '#node/admin/server/api/service-deps.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

@@ -3,12 +3,12 @@ import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import type { ImportEntry } from './certificates-port.ts';
+import type { ImportEntry } from './certificates-types.ts';
+import { dateText } from './import-notes.ts';
 import { newDestination, notOurs, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
-import { dateText } from './import-words.ts';
 
 /** A private key that could be opened; whose it is, its certificates say. */
 export interface SmimeKey {

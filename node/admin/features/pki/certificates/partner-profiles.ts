@@ -9,7 +9,7 @@ import {
   partnerStream,
 } from '#domain/pki/partners/partner.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { addedProfileNames } from '#node/formats/crypto/cms/added-profiles.ts';
 import { chooseSending, signatureKind } from '#node/formats/crypto/cms/choose-algorithms.ts';
@@ -18,8 +18,8 @@ import { capabilitiesOfProfile, capabilityText } from '#node/formats/crypto/cms/
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { PartnerAbilities, ProfileChoice } from './certificates-port.ts';
-import { targetOf } from './key-reach.ts';
+import type { PartnerAbilities, ProfileChoice } from './certificates-types.ts';
+import { targetOf } from './key-assignments.ts';
 
 const identifierOf = ({ oid, parameters }: Capability): AlgorithmIdentifier => ({
   oid,

@@ -4,13 +4,13 @@
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { withConsent } from '#node/admin/features/access/approvals/with-consent.ts';
+import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
-import type { ExportedFile } from './certificates-port.ts';
+import type { ExportedFile } from './certificates-types.ts';
 import { exportName } from './export-name.ts';
 import { passwordFor } from './export-password.ts';
 

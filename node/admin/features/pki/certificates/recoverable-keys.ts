@@ -5,11 +5,11 @@
 import { fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { reachStream } from '#domain/pki/partners/reach.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { clockOf, type PortParts } from '#node/admin/server/api/port-parts.ts';
+import { clockOf, type PortParts } from '#node/admin/server/api/service-deps.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
-import type { RecoverableKey } from './certificates-port.ts';
+import type { RecoverableKey } from './certificates-types.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 
 export interface FoundKey {

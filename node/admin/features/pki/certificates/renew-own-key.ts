@@ -1,7 +1,7 @@
 /** Renews an OpenPGP key of ours because an operator wants it: partners encrypt to another subkey, and know the key as before. */
 
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import { oneOpenPgpRenewal } from './lazy-openpgp.ts';
 

@@ -5,9 +5,9 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, refusal, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform, refusal, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
-import type { ExportedFile } from './certificates-port.ts';
+import type { ExportedFile } from './certificates-types.ts';
 import { openPgpKeys, openPgpRenewal } from './lazy-openpgp.ts';
 
 export async function exportRevocation(

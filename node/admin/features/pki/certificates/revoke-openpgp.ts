@@ -3,9 +3,9 @@ import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type KeyRevocationReason, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
-import type { RevocationReason } from './certificates-port.ts';
+import type { RevocationReason } from './certificates-types.ts';
 import { openPgpRenewal } from './lazy-openpgp.ts';
 
 const REASONS: Readonly<Record<RevocationReason, KeyRevocationReason>> = {

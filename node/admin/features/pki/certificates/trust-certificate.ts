@@ -2,7 +2,7 @@
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 
 /** An authority becomes (or ceases to be) a trust anchor; a leaf is trusted by an operator's word. */

@@ -5,7 +5,7 @@
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { metaOf, type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { openPgpCertification } from './lazy-openpgp.ts';

@@ -9,10 +9,10 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type KeyCommand, keyRecordDecider, keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import type { FoundHandles } from './resident-keys-port.ts';
+import type { FoundHandles } from './hsm-keys-types.ts';
 
 const POLL_MS = 5_000;
 const AGAIN_MS_MIN = 60_000;

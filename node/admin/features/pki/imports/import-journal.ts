@@ -11,7 +11,7 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSyn
 import { join } from 'node:path';
 import { z } from 'zod';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import type { JobEntry } from './imports-port.ts';
+import type { JobEntry } from './imports-types.ts';
 
 const JOURNALS_MAX = 10; // Of imports that nobody has gone on with; the latest ones.
 const KEPT_MS = 30 * 86_400_000; // Who has not come back by then has imported the file elsewhere.

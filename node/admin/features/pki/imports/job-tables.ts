@@ -1,6 +1,6 @@
 /** Tables beside a mass import: passwords by file name as people keep them, and the report for a spreadsheet. */
 import { readTable } from '#node/admin/server/api/read-table.ts';
-import type { JobEntry } from './imports-port.ts';
+import type { JobEntry } from './imports-types.ts';
 
 const PASSWORD_TITLE = /^(?:password|passphrase|passwor[dt]|kennwort|wachtwoord|pin)$/i;
 

@@ -11,7 +11,7 @@ import { ALL_DOMAINS, type NoticeText } from '#domain/partners/notices/notice-te
 import { inWords } from '#domain/partners/pdf/date-words.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import type { NoticePreviewRequest } from './notices-port.ts';
+import type { NoticePreviewRequest } from './notices-types.ts';
 
 const PARTNER = 'bob@partner.example';
 const SIGNED: Verdict = {

@@ -27,7 +27,7 @@ export interface DraftTrial {
   readonly sinceMs: number;
 }
 
-/** What one gateway finds; several are put together by time (all-trials.ts). */
+/** What one gateway finds; several are put together by time (merge-trials.ts). */
 export interface TriedMails {
   /** Each mail that was looked at: when it was decided, and for how many recipients. */
   readonly mails: readonly (readonly [atMs: number, recipients: number])[];

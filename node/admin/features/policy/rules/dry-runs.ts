@@ -3,9 +3,9 @@
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { PoolOptions } from '#node/mail/protect/workers/worker-pool.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
-import type { DryRunFile, DryRunMail } from './policy-port.ts';
-import type { TriedBook } from './trial-books.ts';
-import type { Trial, TrialEnd } from './try-mail.ts';
+import type { Trial, TrialEnd } from './dry-run-message.ts';
+import type { TriedBook } from './dry-run-rule-sets.ts';
+import type { DryRunFile, DryRunMail } from './policy-types.ts';
 
 const MEMORY_MB = 256; // Facts of a mail of 100 MB; its octets are not counted.
 const TIMEOUT_MS = 20_000; // Longer than any mail takes; an operator waits for it.

@@ -3,7 +3,7 @@
  * A draft whose time passed while no change was possible is published as soon as one is.
  */
 import { ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
 type Parts = Pick<PortParts, 'ledger' | 'models'> & { readonly nowMs: () => number };

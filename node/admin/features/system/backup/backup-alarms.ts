@@ -1,7 +1,7 @@
 /** The alarms about this gateway's backups. */
 import type { AlarmSource, ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
-import { backupStanding } from './backup-standing.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import { backupStanding } from './backup-status.ts';
 
 const COMMON = { severity: 'amber', page: '/system/backup', of: 'gateway', isUrgent: true } as const;
 

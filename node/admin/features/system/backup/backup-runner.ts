@@ -6,10 +6,10 @@ import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backu
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import type { RestoreNote } from '#node/admin/backup/restore-backup.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import type { BackupProgress } from './backup-port.ts';
-import { backupStanding } from './backup-standing.ts';
+import { backupStanding } from './backup-status.ts';
+import type { BackupProgress } from './backup-types.ts';
 import { makeBackup } from './make-backup.ts';
 
 const SECOND_MS = 1000; // Names have no finer time.

@@ -2,10 +2,10 @@
 import type { BackupPlan } from '#domain/admin/backup/backup-plan.ts';
 import type { BackupEnd } from '#domain/admin/backup/backup-run.ts';
 import { type BackupJob, startJob } from '#node/admin/backup/start-job.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
-import type { BackupProgress } from './backup-port.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { BackupProgress } from './backup-types.ts';
 import { removeExpired } from './remove-expired.ts';
-import { storeOfTarget } from './store-of-target.ts';
+import { storeOfTarget } from './target-store.ts';
 
 const PROBLEM_CHARS_MAX = 500; // It stands in an event.
 

@@ -3,7 +3,7 @@ import { backupDecider, backupStream, hasPassed } from '#domain/admin/backup/bac
 import { expiredBackups, KEPT_MIN } from '#domain/admin/backup/backup-times.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 
 interface NewBackup {
   readonly name: string;

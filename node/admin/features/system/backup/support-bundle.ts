@@ -6,12 +6,12 @@
  * somebody has looked at it.
  */
 import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, uptime } from 'node:os';
-import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import type { BackupPort } from './backup-port.ts';
+import type { BackupPort } from './backup-types.ts';
 
 const EVENTS_MAX = 1000n; // Some days of a gateway's life, and 150 kB.
 const LEFT_OUT = '(left out)';

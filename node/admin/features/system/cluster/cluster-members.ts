@@ -4,7 +4,7 @@ import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import { shadowModeOf } from '#node/cluster/shadow/holder-choice.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type ClusterCondition, clusterCondition } from './cluster-condition.ts';
-import type { ClusterMemberRow } from './cluster-port.ts';
+import type { ClusterMemberRow } from './cluster-types.ts';
 
 export function memberRows(facts: ClusterFacts): ClusterMemberRow[] {
   const { view } = facts;

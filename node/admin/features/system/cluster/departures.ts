@@ -7,14 +7,14 @@ import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts } from '#node/admin/server/api/port-parts.ts';
+import { metaOf, type PortParts } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import type { ClusterAdminPort, DepartureRow } from './cluster-port.ts';
+import type { ClusterAdminPort, DepartureRow } from './cluster-types.ts';
 
 const SEEN_MS = 5000; // Until that gateway has the event and does what it says.
 const POLL_MS = 200;

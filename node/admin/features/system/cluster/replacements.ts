@@ -4,7 +4,7 @@ import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacem
 import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import {
   type ReplacementRow,
@@ -12,7 +12,7 @@ import {
   replacementRow,
   votersOf,
 } from '#node/cluster/membership/member/replacement-steps.ts';
-import type { ClusterAdminPort, ClusterMemberRow, ClusterStatus } from './cluster-port.ts';
+import type { ClusterAdminPort, ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
 
 type SeenStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;
 

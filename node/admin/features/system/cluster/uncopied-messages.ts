@@ -5,7 +5,7 @@ import { cannotBeCopied } from '#node/cluster/shadow/uncopied.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { listQueue } from '#node/storage/queue/queue-tools.ts';
-import type { UncopiedRow } from './cluster-port.ts';
+import type { UncopiedRow } from './cluster-types.ts';
 
 export async function uncopiedMessages(
   { mode, members, self, quorum }: ClusterView,

@@ -2,7 +2,7 @@
 
 import type { AlarmSource, ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
-import { type RecordParts, unrecordedActs } from './act-record.ts';
+import { type RecordParts, unrecordedActs } from './action-record.ts';
 
 const UNRECORDED_MS = 60_000; // Longer than an election in the cluster, or a restart of the `ledger`.
 

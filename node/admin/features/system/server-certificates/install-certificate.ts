@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type RecordParts, recordAct } from '#node/admin/features/system/host/act-record.ts';
+import { type RecordParts, recordAct } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { draftSettings, settingsText, writeSettings } from '#node/platform/config/edit-settings.ts';
@@ -14,7 +14,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import type { Installed, ServerName } from './server-certificates-port.ts';
+import type { Installed, ServerName } from './server-certificates-types.ts';
 import type { ServerIdentity } from './uploaded-files.ts';
 
 /** The second is there where each server has a user of its own, who must not read the keys of the others. */

@@ -24,7 +24,7 @@ import {
 } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type Exchanged, shortLine } from '#node/pki/ca/connectors/http-answer.ts';
-import type { StandingOrder } from './standing-order.ts';
+import type { StandingOrder } from './acme-order.ts';
 import { identityIn, type ServerIdentity } from './uploaded-files.ts';
 
 const ASK_AGAIN_MS = 1000;

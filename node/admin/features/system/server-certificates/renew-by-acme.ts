@@ -1,13 +1,13 @@
 /** Carries out the standing orders that are due, and tells of those that fail. */
 import { randomUUID } from 'node:crypto';
-import type { RecordParts } from '#node/admin/features/system/host/act-record.ts';
+import type { RecordParts } from '#node/admin/features/system/host/action-record.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
 import { AcmeTrouble } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
+import { keepStandingOrder, type StandingOrder, standingOrder } from './acme-order.ts';
 import { installCertificate, usesKeptFile } from './install-certificate.ts';
 import { orderByAcme } from './order-by-acme.ts';
-import { SERVERS, type ServerName } from './server-certificates-port.ts';
-import { keepStandingOrder, type StandingOrder, standingOrder } from './standing-order.ts';
+import { SERVERS, type ServerName } from './server-certificates-types.ts';
 
 const RENEW_AFTER = 2 / 3; // Of its life: 30 days before the end of one of 90.
 const RETRY_MS = 15 * 60_000; // Let's Encrypt allows five failed challenges an hour.

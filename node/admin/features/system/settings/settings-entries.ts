@@ -5,7 +5,7 @@ import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import { valueAt } from '#node/platform/config/load-settings.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import type { Keeper, SettingsEntry } from './settings-port.ts';
+import type { Keeper, SettingsEntry } from './settings-types.ts';
 
 const NETWORK = `
   hostname receive.listeners receive.submission receive.tls receive.postmaster

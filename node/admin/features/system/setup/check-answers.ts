@@ -6,7 +6,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 import { type Finding, found } from './findings.ts';
-import { type Server, serverName, tryServer } from './try-server.ts';
+import { type Server, serverName, tryServer } from './probe-server.ts';
 
 const DNS_MS = 10_000; // Somebody waits for it.
 const SMTP_PORT = 25;

@@ -6,7 +6,7 @@ import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
 import { guardedDraft, refusing } from '#node/admin/features/system/settings/guarded-draft.ts';
 import { differenceOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { isWanted } from '#node/host/supervisor/process-table.ts';
@@ -17,10 +17,10 @@ import { mayRootBeReplaced } from '#node/pki/ca/replace-root.ts';
 import { type SettingsDraft, settingsText } from '#node/platform/config/edit-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
-import { answeredSettings, authorityName } from './answered-settings.ts';
 import { loopsIn } from './check-answers.ts';
 import { type Finding, found } from './findings.ts';
-import type { SetupPlan } from './setup-port.ts';
+import { answeredSettings, authorityName } from './settings-from-answers.ts';
+import type { SetupPlan } from './setup-types.ts';
 
 export const EXAMPLE = settingsSchema.parse({});
 

@@ -2,9 +2,9 @@
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { isReady } from '#node/admin/features/monitoring/status/alarms.ts';
-import type { GatewayStatus, StatusPort } from '#node/admin/features/monitoring/status/status-port.ts';
+import type { GatewayStatus, StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type SeenMember, seenMembers } from '#node/cluster/membership/member/seen-members.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';

@@ -18,7 +18,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { addressesOf, type EntriesByName, entriesOf, isDisabled } from './accounts.ts';
-import type { PassedOver, WhyPassedOver } from './directories-port.ts';
+import type { PassedOver, WhyPassedOver } from './directories-types.ts';
 
 const VALUE_BYTES_MAX = 64 * 1024; // A signed message with a chain of post-quantum certificates.
 const CERTIFICATE_BYTES_MAX = 16 * 1024; // The log keeps it for ever.

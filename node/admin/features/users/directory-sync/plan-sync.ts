@@ -8,14 +8,14 @@ import {
   type HaltReason,
 } from '#domain/users/directories.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import type { Some } from '#node/admin/features/users/directory/directory-port.ts';
+import type { Some } from '#node/admin/features/users/directory/directory-types.ts';
 import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
 import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
 import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { entriesByName, withIds } from './accounts.ts';
-import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-port.ts';
+import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-types.ts';
 import { withGroupsOfFormerAddresses } from './former-addresses.ts';
 import { lostGroups } from './lost-groups.ts';
 import { membershipOf } from './membership.ts';

@@ -1,16 +1,16 @@
 /** The gateway's certificates are written into a directory at each reading, with the user that reads it. */
 import type { DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
-import type { CertificatesPreview } from '#node/admin/features/users/directory/directory-port.ts';
+import type { CertificatesPreview } from '#node/admin/features/users/directory/directory-types.ts';
 import {
   type CertificatesPlan,
   planCertificates,
 } from '#node/admin/features/users/directory/plan-certificates.ts';
 import { publishingPreview, writePlanned } from '#node/admin/features/users/directory/write-certificates.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { SyncPreview } from './directories-port.ts';
+import type { SyncPreview } from './directories-types.ts';
 import { type FoundEntries, type ReadingPorts, requestTo, userOf } from './read-entries.ts';
 
 export type PublishingParts = PortParts &

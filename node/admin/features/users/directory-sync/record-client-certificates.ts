@@ -7,7 +7,7 @@ import {
 } from '#domain/users/client-certificates.ts';
 import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
 import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
-import { type PackParts, recordInPacks } from './record-in-packs.ts';
+import { type PackParts, recordInPacks } from './record-in-batches.ts';
 
 export async function recordClientCertificates(
   parts: PackParts,

@@ -9,7 +9,7 @@ import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { SeatChange } from './plan-seats.ts';
-import { type PackParts, recordInPacks } from './record-in-packs.ts';
+import { type PackParts, recordInPacks } from './record-in-batches.ts';
 
 export const recordSeats = (
   parts: PackParts,

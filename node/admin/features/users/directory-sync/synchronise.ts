@@ -23,10 +23,10 @@ import {
   refusal,
   seen,
   unavailable,
-} from '#node/admin/server/api/port-parts.ts';
+} from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { appendSurely, draftOf } from '#node/storage/ledger/execute.ts';
-import type { SyncPreview } from './directories-port.ts';
+import type { SyncPreview } from './directories-types.ts';
 import { planSync, type SyncPlan } from './plan-sync.ts';
 import { type PublishingParts, publish } from './publishing.ts';
 import { readEntries } from './read-entries.ts';

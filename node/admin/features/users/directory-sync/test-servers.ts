@@ -5,7 +5,7 @@ import type { DirectorySettings } from '#domain/users/directories.ts';
 import { isOfCertificate, searchServer } from '#node/admin/features/users/directory/read-server.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { isDisabled, STATE_ATTRIBUTES } from './accounts.ts';
-import type { DirectoryTest, ServerFinding, ServerTest } from './directories-port.ts';
+import type { DirectoryTest, ServerFinding, ServerTest } from './directories-types.ts';
 import { greet, type ReadingPorts, requestTo, searchGroups, userOf } from './read-entries.ts';
 
 type TestPorts = ReadingPorts & { readonly nowMs: () => number };

@@ -2,7 +2,7 @@
 
 import { commonName, namesIn } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import type { LineProblem } from './listed-table.ts';
+import type { LineProblem } from './parse-table.ts';
 
 export interface GroupNames {
   in(cell: string, line: number): string[];

@@ -5,7 +5,7 @@ import { readRuleBook } from '#domain/policy/rule-book.ts';
 import type { ListEntry } from '#domain/users/list-entry.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { ImportPreview } from './directory-port.ts';
+import type { ImportPreview } from './directory-types.ts';
 
 type Models = Pick<ReadModels, 'directory' | 'policy'>;
 

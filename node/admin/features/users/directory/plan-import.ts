@@ -5,7 +5,7 @@ import { withoutKind } from '#domain/users/other-names.ts';
 import { type ListKind, takesMany } from '#domain/users/people-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { ImportPreview, ImportRequest, Some } from './directory-port.ts';
+import type { ImportPreview, ImportRequest, Some } from './directory-types.ts';
 import { directoryWith, importOutcome } from './import-outcome.ts';
 import { type ReadList, readList } from './read-list.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/other-names.ts';
-import { isPlaceTitle, plainTitle } from './file-titles.ts';
+import { isPlaceTitle, plainTitle } from './column-headers.ts';
 import { groupNames } from './group-names.ts';
 import {
   groupCalledLike,
@@ -22,8 +22,8 @@ import {
   whoIsAt,
   whoIsCalled,
 } from './known-names.ts';
-import type { LineProblem, ListedTable, Row } from './listed-table.ts';
-import type { ReadEntries } from './read-people.ts';
+import type { LineProblem, ListedTable, Row } from './parse-table.ts';
+import type { ReadEntries } from './read-users.ts';
 
 /** Of the columns that may name a group, the best first: people know `Board`, not `CN=Board,OU=Groups`. */
 const NAME_TITLES = ['cn', 'name', 'displayname', 'samaccountname', 'dn', 'distinguishedname'];

@@ -9,9 +9,9 @@ import { rowsOf, type TableRow } from '#node/admin/server/api/read-table.ts';
 import { type Encoding, fileText } from './file-text.ts';
 import type { KnownNames } from './known-names.ts';
 import { isLdif, ldifRows } from './ldif-rows.ts';
-import { type LineProblem, type ListedTable, listedTable } from './listed-table.ts';
+import { type LineProblem, type ListedTable, listedTable } from './parse-table.ts';
 import { readGroups } from './read-groups.ts';
-import { readPeople } from './read-people.ts';
+import { readPeople } from './read-users.ts';
 import { readWholeDirectory } from './whole-directory.ts';
 
 export interface ListFile {

@@ -2,11 +2,11 @@
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { withGroupsAbove } from '#domain/users/nested-groups.ts';
 import { isGroupAddress } from '#domain/users/other-names.ts';
-import { plainTitle } from './file-titles.ts';
+import { plainTitle } from './column-headers.ts';
 import { type KnownNames, UNKNOWN_MEMBER } from './known-names.ts';
-import type { ListedTable, Row } from './listed-table.ts';
+import type { ListedTable, Row } from './parse-table.ts';
 import { readGroups } from './read-groups.ts';
-import { type ReadEntries, readPeople } from './read-people.ts';
+import { type ReadEntries, readPeople } from './read-users.ts';
 
 const PERSON_CLASS = /(?:^|[;\n])\s*(?:\w*person|user|contact)\s*(?:$|[;\n])/i;
 

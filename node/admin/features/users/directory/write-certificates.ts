@@ -4,9 +4,9 @@ import {
   directoryCertificatesDecider,
 } from '#domain/users/directory-certificates.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/port-parts.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { CertificatesPreview, CertificatesRequest, Some } from './directory-port.ts';
+import type { CertificatesPreview, CertificatesRequest, Some } from './directory-types.ts';
 import { CERTIFICATE_ATTRIBUTES, type CertificatesPlan, planCertificates } from './plan-certificates.ts';
 import { noAnswer, searchServer, serverOf } from './read-server.ts';
 

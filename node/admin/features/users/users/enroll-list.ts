@@ -1,11 +1,11 @@
 /** Gives everybody in a list a seat; each line has its own result. */
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/port-parts.ts';
+import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import type { EnrolledEntry } from './people-port.ts';
-import { addressOf } from './typed-address.ts';
+import { addressOf } from './parse-address.ts';
 import { type ListedPerson, peopleIn } from './user-list.ts';
+import type { EnrolledEntry } from './users-types.ts';
 
 const PEOPLE_MAX = 10_000; // In one request: some seconds.
 const AT_ONCE = 50; // They share the writes to the disk.

@@ -14,7 +14,7 @@ import {
   alarmWatch,
   type WatchParts,
 } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
-import { alarmsPort } from '#node/admin/features/monitoring/alerts/alarms-adapter.ts';
+import { alarmsPort } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alarms.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';

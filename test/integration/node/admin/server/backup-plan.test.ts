@@ -13,14 +13,14 @@ import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backu
 import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
-import { backupPort } from '#node/admin/features/system/backup/backup-adapter.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { backupAlarms } from '#node/admin/features/system/backup/backup-alarms.ts';
-import type { BackupPlanChange, BackupPort } from '#node/admin/features/system/backup/backup-port.ts';
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
+import { backupPort } from '#node/admin/features/system/backup/backup-service.ts';
+import type { BackupPlanChange, BackupPort } from '#node/admin/features/system/backup/backup-types.ts';
 import { removeExpired } from '#node/admin/features/system/backup/remove-expired.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
-import { perform } from '#node/admin/server/api/port-parts.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
 import { NO_S3_SERVER, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 

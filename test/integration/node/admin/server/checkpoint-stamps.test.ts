@@ -12,10 +12,10 @@ import { verifyExport } from '#node/admin/audit/verify-export.ts';
 import {
   checkpointStampAlarms,
   checkpointStampsPort,
-} from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-adapter.ts';
+} from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import { stampLook } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
-import { timeStampsPort } from '#node/admin/features/pki/time-stamps/time-stamps-adapter.ts';
-import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { timeStampsPort } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
+import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { draft } from '../../../../support/consensus/scratch-log.ts';

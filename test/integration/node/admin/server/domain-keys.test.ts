@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
-import { domainKeysPort } from '#node/admin/features/pki/domain-keys/domain-keys-adapter.ts';
-import type { DomainKeysPort } from '#node/admin/features/pki/domain-keys/domain-keys-port.ts';
-import { metaOf, seen } from '#node/admin/server/api/port-parts.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { domainKeysPort } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
+import type { DomainKeysPort } from '#node/admin/features/pki/domain-keys/domain-keys-types.ts';
+import { metaOf, seen } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { renewPeople } from '#node/pki/ca/renew-ending.ts';

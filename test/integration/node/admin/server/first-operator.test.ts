@@ -11,7 +11,7 @@ import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { passwordMatches } from '#node/admin/features/access/operators/password.ts';
-import { auditReader } from '#node/admin/features/audit/log/audit-adapter.ts';
+import { auditReader } from '#node/admin/features/audit/log/audit-service.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';

@@ -4,9 +4,13 @@ import type { KeyObject } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type DigestParts, digestLook, digestPort } from '#node/admin/features/mail/queue/held-digest.ts';
-import { fittingRows } from '#node/admin/features/mail/queue/held-mails.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import {
+  type DigestParts,
+  digestLook,
+  digestPort,
+} from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import { fittingRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
   boxPrivateKey,

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pino from 'pino';
+import { idOf, traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import {
@@ -13,7 +14,6 @@ import {
   type TraceFinds,
   type TraceSearch,
 } from '#node/admin/features/mail/messages/trace-search.ts';
-import { idOf, traceOf } from '#node/admin/features/mail/messages/trace-story.ts';
 import { LEFT_AS, type LeftAs, termOf } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { until } from '../../../../support/gateway/until.ts';

@@ -1,11 +1,11 @@
 /** Two web servers on one real log and one real `keys`, each with read models and an outbox of its own, as in a cluster. */
 import { join } from 'node:path';
 import type { Role } from '#domain/admin/operators/role.ts';
-import { operatorsPort } from '#node/admin/features/access/operators/operators-adapter.ts';
+import { operatorsPort } from '#node/admin/features/access/operators/operators-service.ts';
 import { hashPassword } from '#node/admin/features/access/operators/password.ts';
 import { sessionOutbox, shelfIn } from '#node/admin/features/access/operators/session-outbox.ts';
-import { signInPort } from '#node/admin/features/access/operators/sign-in-adapter.ts';
-import { catchUp } from '#node/admin/features/access/operators/sign-in-parts.ts';
+import { catchUp } from '#node/admin/features/access/operators/sign-in-deps.ts';
+import { signInPort } from '#node/admin/features/access/operators/sign-in-service.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';

@@ -1,8 +1,8 @@
 /** Lists of people as spreadsheets and directories write them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
 import { peopleIn } from '#node/admin/features/users/users/user-list.ts';
+import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const two = [

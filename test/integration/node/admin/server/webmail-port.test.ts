@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { webmailPort } from '#node/admin/features/partners/webmail/webmail-adapter.ts';
-import type { WebmailPort } from '#node/admin/features/partners/webmail/webmail-port.ts';
-import { metaOf, seen } from '#node/admin/server/api/port-parts.ts';
+import { webmailPort } from '#node/admin/features/partners/webmail/webmail-service.ts';
+import type { WebmailPort } from '#node/admin/features/partners/webmail/webmail-types.ts';
+import { metaOf, seen } from '#node/admin/server/api/service-deps.ts';
 import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { authoritiesPort } from '#node/admin/features/pki/authorities/authorities-adapter.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { authoritiesPort } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 

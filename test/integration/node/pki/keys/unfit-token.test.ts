@@ -7,7 +7,7 @@ import pino from 'pino';
 import pkcs11 from 'pkcs11js';
 import { KEY_HOME_STREAM, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
 import { missingLines } from '#node/admin/cli/key-home-commands.ts';
-import { keyHomePort } from '#node/admin/features/pki/master-key/key-home-adapter.ts';
+import { keyHomePort } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { hsmToken } from '#node/pki/hsm/process/token.ts';

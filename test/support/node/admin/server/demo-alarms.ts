@@ -1,5 +1,5 @@
 /** Channels and history of alarms in memory, for the tests of the page. */
-import type { AlarmsPort, ChannelRow } from '#node/admin/features/monitoring/alerts/alarms-port.ts';
+import type { AlarmsPort, ChannelRow } from '#node/admin/features/monitoring/alerts/alerts-types.ts';
 
 export function demoAlarms(nowMs: number): AlarmsPort {
   const failure = { sinceMs: nowMs - 600_000, lastMs: nowMs, problem: 'status 503' };

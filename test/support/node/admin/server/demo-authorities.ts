@@ -5,7 +5,7 @@ import type {
   AuthorityRow,
   UndecidedAuthority,
   WaitingRequest,
-} from '#node/admin/features/pki/authorities/authorities-port.ts';
+} from '#node/admin/features/pki/authorities/authorities-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
 const DAY = 86_400_000;

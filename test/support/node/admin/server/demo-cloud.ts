@@ -5,9 +5,9 @@ import type { ExchangeSetup } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
 import { supportRequest } from '#domain/mail/cloud-setup/support-request.ts';
 import { usualHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
-import type { CloudGuidePort } from '#node/admin/features/mail/cloud/cloud-guide-port.ts';
-import type { CloudPort, CloudServerRow } from '#node/admin/features/mail/cloud/cloud-port.ts';
-import type { TestFinding } from '#node/admin/features/mail/cloud/test-mail.ts';
+import type { CloudGuidePort } from '#node/admin/features/mail/cloud/cloud-guide-types.ts';
+import type { CloudPort, CloudServerRow } from '#node/admin/features/mail/cloud/cloud-types.ts';
+import type { TestFinding } from '#node/admin/features/mail/cloud/test-message.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const DAY = 86_400_000;

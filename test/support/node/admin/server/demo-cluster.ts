@@ -7,7 +7,7 @@ import type {
   ClusterGlance,
   ClusterMemberRow,
   ClusterStatus,
-} from '#node/admin/features/system/cluster/cluster-port.ts';
+} from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { votersOf } from '#node/cluster/membership/member/replacement-steps.ts';
 

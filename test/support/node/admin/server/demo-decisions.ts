@@ -3,7 +3,7 @@ import type {
   DecisionsPort,
   DraftComparison,
   Replay,
-} from '#node/admin/features/policy/decisions/decisions-port.ts';
+} from '#node/admin/features/policy/decisions/decisions-types.ts';
 import { MAIL_ID } from './trace-fixture.ts';
 
 const AT_MS = Date.UTC(2026, 10, 23, 9, 0);

@@ -6,14 +6,14 @@ import {
   directoriesDecider,
   directorySchema,
 } from '#domain/users/directories.ts';
-import type { ImportPreview } from '#node/admin/features/users/directory/directory-port.ts';
+import type { ImportPreview } from '#node/admin/features/users/directory/directory-types.ts';
 import type {
   DirectoriesPort,
   SyncPreview,
-} from '#node/admin/features/users/directory-sync/directories-port.ts';
-import { isStale } from '#node/admin/features/users/directory-sync/directory-concerns.ts';
+} from '#node/admin/features/users/directory-sync/directories-types.ts';
+import { isStale } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { refusal } from '#node/admin/server/api/port-parts.ts';
+import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { DirectoriesProjection } from '#projections/directories.ts';
 
 const HOUR = 3_600_000;

@@ -1,11 +1,11 @@
 /** A directory of people for the management's own tests: the real one, without a log. */
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
-import type { DirectoryPort } from '#node/admin/features/users/directory/directory-port.ts';
-import { personView } from '#node/admin/features/users/directory/person-view.ts';
+import type { DirectoryPort } from '#node/admin/features/users/directory/directory-types.ts';
 import { planImport } from '#node/admin/features/users/directory/plan-import.ts';
+import { personView } from '#node/admin/features/users/directory/user-view.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { refusal } from '#node/admin/server/api/port-parts.ts';
+import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { DirectoriesProjection } from '#projections/directories.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 import { PolicyProjection } from '#projections/policy.ts';

@@ -1,6 +1,6 @@
 /** A mass import that is through at once, for the management's own tests. */
 
-import type { ImportsPort, JobEntry } from '#node/admin/features/pki/imports/imports-port.ts';
+import type { ImportsPort, JobEntry } from '#node/admin/features/pki/imports/imports-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const entry = (change: Partial<JobEntry>): JobEntry => ({

@@ -4,7 +4,7 @@ import type {
   IssuancePort,
   ProfileRow,
   ReissueProgress,
-} from '#node/admin/features/pki/authorities/issuance-port.ts';
+} from '#node/admin/features/pki/authorities/issuance-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export function demoIssuance(perform: (name: string, by: Actor) => void): IssuancePort {

@@ -1,8 +1,8 @@
 /** Machines, their certificates and their network for the management's own tests, kept in memory. */
 
-import type { MachineState } from '#node/admin/features/system/host/system-port.ts';
-import type { NetworkView } from '#node/admin/features/system/network/network-port.ts';
-import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-port.ts';
+import type { MachineState } from '#node/admin/features/system/host/system-types.ts';
+import type { NetworkView } from '#node/admin/features/system/network/network-types.ts';
+import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminPorts } from '#node/admin/server/api/context.ts';
 

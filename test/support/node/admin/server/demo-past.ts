@@ -1,6 +1,6 @@
 /** Ports in memory have no log, so they have no past. Time travel is tested on a real one (test/system/e2e/time-travel.test.ts). */
 
-import type { PastPort } from '#node/admin/features/audit/log/past-port.ts';
+import type { PastPort } from '#node/admin/features/audit/log/past-types.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
 const none = async (): Promise<never> => {

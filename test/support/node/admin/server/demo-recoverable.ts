@@ -1,6 +1,6 @@
 /** Keys of somebody who was here for years, for the management's own tests. */
 
-import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-port.ts';
+import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { EndingRow } from '#node/pki/ca/endings.ts';
 
 const DAY = 86_400_000;

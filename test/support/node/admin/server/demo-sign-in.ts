@@ -7,7 +7,7 @@ import pino from 'pino';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { sessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import type { SessionParts } from '#node/admin/features/access/operators/sessions.ts';
-import type { SignInParts } from '#node/admin/features/access/operators/sign-in-parts.ts';
+import type { SignInParts } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';

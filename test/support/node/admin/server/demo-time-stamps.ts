@@ -3,7 +3,7 @@
 import type {
   TimeStampServerRow,
   TimeStampsPort,
-} from '#node/admin/features/pki/time-stamps/time-stamps-port.ts';
+} from '#node/admin/features/pki/time-stamps/time-stamps-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export function demoTimeStamps(nowMs: number, done: (name: string, by: Actor) => void): TimeStampsPort {

@@ -1,5 +1,5 @@
 /** TLS on the way out for the tests of all pages: one domain that is proven, and one that has failed. */
-import type { TlsOutPort } from '#node/admin/features/mail/tls-out/tls-out-port.ts';
+import type { TlsOutPort } from '#node/admin/features/mail/tls-out/tls-out-types.ts';
 
 export const demoTlsOut: TlsOutPort = {
   check: async ({ domain }) => ({

@@ -5,9 +5,9 @@
 import { randomUUID } from 'node:crypto';
 import pino from 'pino';
 import type { Role } from '#domain/admin/operators/role.ts';
-import { operatorsPort } from '#node/admin/features/access/operators/operators-adapter.ts';
-import type { CertificatesParts } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
-import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { operatorsPort } from '#node/admin/features/access/operators/operators-service.ts';
+import type { CertificatesParts } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { keysClient } from '#node/pki/keys/client.ts';

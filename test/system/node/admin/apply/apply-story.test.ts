@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { parse, stringify } from 'yaml';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
-import type { AuditRow } from '#node/admin/features/audit/log/audit-port.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { type Gateway, runGateway } from '../../../../support/gateway/run-gateway.ts';
 import { type Cli, cli, good, json } from '../../../../support/node/admin/cli/cli-run.ts';

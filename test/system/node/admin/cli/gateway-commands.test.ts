@@ -11,11 +11,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { adminClient } from '#node/admin/cli/admin-client.ts';
 import type { MailRow } from '#node/admin/features/mail/messages/trace-model.ts';
-import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-port.ts';
+import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type {
   CertificateRow,
   ImportReport,
-} from '#node/admin/features/pki/certificates/certificates-port.ts';
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { READ_MODELS_FORMAT } from '#projections/read-models.ts';
 import { freePort } from '../../../../support/free-port.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CommandContext, table, UsageError } from '#node/admin/cli/command.ts';
 import { followedPages, pagedRows, shownOf } from '#node/admin/cli/list-options.ts';
-import { page } from '#node/admin/server/api/port-parts.ts';
+import { page } from '#node/admin/server/api/service-deps.ts';
 
 const ROWS = Array.from({ length: 4_500 }, (_, sinceMs) => ({ sinceMs }));
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { queueHeld } from '#node/admin/cli/held-commands.ts';
 import { queueList } from '#node/admin/cli/mail-commands.ts';
-import { queueRow } from '#node/admin/features/mail/queue/queued-mails.ts';
+import { queueRow } from '#node/admin/features/mail/queue/queued-messages.ts';
 import { printedBy } from './printed-by.ts';
 
 const pageOf = (row: object, silent: string[] = []): object => ({

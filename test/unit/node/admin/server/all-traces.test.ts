@@ -1,18 +1,18 @@
 /** The search in the traces of all gateways: merged by time, page by page, with who answered and who did not. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { momentOf, traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import {
   type AllTraces,
   type AskGateways,
   allTraces,
   type GatewayAnswer,
-} from '#node/admin/features/mail/messages/all-traces.ts';
-import { mailList } from '#node/admin/features/mail/messages/mail-list.ts';
+} from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { mailList } from '#node/admin/features/mail/messages/message-list.ts';
 import type { MailState } from '#node/admin/features/mail/messages/trace-model.ts';
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
-import type { TraceAnswerSource } from '#node/admin/features/mail/messages/trace-question.ts';
+import type { TraceAnswerSource } from '#node/admin/features/mail/messages/trace-query.ts';
 import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
-import { momentOf, traceOf } from '#node/admin/features/mail/messages/trace-story.ts';
 import { journals, MAIL_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
 
 type Mails = Readonly<Record<string, MailParts>>;

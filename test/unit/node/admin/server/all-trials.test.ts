@@ -1,7 +1,7 @@
 /** What several gateways found when they tried a draft, as one answer. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { allTrials } from '#node/admin/features/policy/decisions/all-trials.ts';
+import { allTrials } from '#node/admin/features/policy/decisions/merge-trials.ts';
 import type { Change } from '#node/admin/features/policy/records/changed-decision.ts';
 import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
 

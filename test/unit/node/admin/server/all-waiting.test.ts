@@ -4,15 +4,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { allWaiting } from '#node/admin/features/mail/queue/all-waiting.ts';
-import { answerWaiting } from '#node/admin/features/mail/queue/answer-waiting.ts';
-import type { OwnWaiting } from '#node/admin/features/mail/queue/queue-adapter.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-port.ts';
-import { queuedList } from '#node/admin/features/mail/queue/queued-mails.ts';
-import {
-  heldQuestionSchema,
-  queuedQuestionSchema,
-} from '#node/admin/features/mail/queue/waiting-question.ts';
+import { allWaiting } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import type { OwnWaiting } from '#node/admin/features/mail/queue/local-queue.ts';
+import { heldQuestionSchema, queuedQuestionSchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { queuedList } from '#node/admin/features/mail/queue/queued-messages.ts';
+import { answerWaiting } from '#node/admin/features/mail/queue/serve-queue.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';

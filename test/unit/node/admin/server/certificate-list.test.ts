@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { listCertificates } from '#node/admin/features/pki/certificates/certificate-list.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { certificateArrives, recorded } from '../../../../support/projections/history.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
-import { findingOf } from '#node/admin/features/mail/cloud/test-mail.ts';
+import { findingOf } from '#node/admin/features/mail/cloud/test-message.ts';
 import type {
   DeliveryAttempt,
   MailState,

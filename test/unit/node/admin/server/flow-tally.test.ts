@@ -8,10 +8,10 @@ import { it, type TestContext } from 'node:test';
 import pino from 'pino';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { allTraces } from '#node/admin/features/mail/messages/all-traces.ts';
+import { allTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { flowQuestion } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { openFlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
-import { traceAnswerSchema, traceQuestionSchema } from '#node/admin/features/mail/messages/trace-question.ts';
+import { traceAnswerSchema, traceQuestionSchema } from '#node/admin/features/mail/messages/trace-query.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
-import { discover, personOf } from '#node/admin/features/access/operators/provider-client.ts';
-import { openTicket, sealSecret, ticketOf } from '#node/admin/features/access/operators/sealed-texts.ts';
+import { discover, personOf } from '#node/admin/features/access/operators/oidc-client.ts';
+import { openTicket, sealSecret, ticketOf } from '#node/admin/features/access/operators/sealed-values.ts';
 import { demoSignIn } from '../../../../support/node/admin/server/demo-sign-in.ts';
 
 const ISSUER = 'https://id.example.org';

@@ -1,11 +1,11 @@
 /** One mail's story for people: its moments in order, and the one thing that decided for each recipient. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type PlainAnswer, plainAnswer } from '#node/admin/features/mail/messages/plain-answer.ts';
+import { traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { type PlainAnswer, plainAnswer } from '#node/admin/features/mail/messages/explain-outcome.ts';
 import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
 import { mergedParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
-import { traceOf } from '#node/admin/features/mail/messages/trace-story.ts';
 import { HELD_ID, journals } from '../../../../support/node/admin/server/trace-fixture.ts';
 
 const [, held] = journals.protect;

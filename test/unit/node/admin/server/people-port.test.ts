@@ -1,7 +1,7 @@
 /** One address or domain in a field of the page, as people type and paste it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { addressOf, domainOf } from '#node/admin/features/users/users/typed-address.ts';
+import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 
 describe('a field for one address', () => {
   it('takes it with spaces, a name, a link', () => {

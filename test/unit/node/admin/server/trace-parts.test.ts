@@ -1,6 +1,7 @@
 /** The trace of a mail to many: how it ended for each is kept, and what happens again and again stays bounded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
 import { mergedParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import {
@@ -9,7 +10,6 @@ import {
   readTraceLine,
   type TraceRecord,
 } from '#node/admin/features/mail/messages/trace-records.ts';
-import { traceOf } from '#node/admin/features/mail/messages/trace-story.ts';
 import { journals, MAIL_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
 
 const PEOPLE = Array.from({ length: 150 }, (_, n) => `person-${n}@partner-${n}.example`);

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { GatewayAnswer } from '#node/admin/features/mail/messages/all-traces.ts';
-import type { AuthoritiesParts } from '#node/admin/features/pki/authorities/authorities-parts.ts';
-import { undecidedPort } from '#node/admin/features/pki/authorities/undecided-port.ts';
+import type { GatewayAnswer } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { AuthoritiesParts } from '#node/admin/features/pki/authorities/authorities-deps.ts';
+import { undecidedPort } from '#node/admin/features/pki/authorities/undecided-authorities.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { make, NOW } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';

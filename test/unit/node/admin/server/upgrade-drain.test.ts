@@ -18,7 +18,7 @@ import {
   drainFor,
   endOwnDrain,
 } from '#node/admin/features/system/upgrade/upgrade-drain.ts';
-import { perform } from '#node/admin/server/api/port-parts.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { GatewaysProjection } from '#projections/gateways.ts';

@@ -1,9 +1,9 @@
 /** How soon letters are read, over several pages of traces. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { MailPage } from '#node/admin/features/mail/messages/all-traces.ts';
+import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailboxMark } from '#node/admin/features/mail/messages/trace-model.ts';
-import { letterFigures } from '#node/admin/features/partners/webmail/letter-figures.ts';
+import { letterFigures } from '#node/admin/features/partners/webmail/message-statistics.ts';
 
 const HOUR = 3_600_000;
 const NOW = Date.UTC(2026, 11, 20);

@@ -1,7 +1,7 @@
 /** How far a replacement is, told by the members alone: a lost voter, a follower in its place, a witness. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-port.ts';
+import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import {
   type ReplacementStage,
   replacementPlan,

@@ -4,15 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
-import { operatorsPort } from '#node/admin/features/access/operators/operators-adapter.ts';
-import { organisationsPort } from '#node/admin/features/access/organisations/organisations-adapter.ts';
-import { devicesPort } from '#node/admin/features/mail/devices/devices-adapter.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
-import { peoplePort } from '#node/admin/features/users/users/people-adapter.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { operatorsPort } from '#node/admin/features/access/operators/operators-service.ts';
+import { organisationsPort } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { devicesPort } from '#node/admin/features/mail/devices/devices-service.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { tokensPort } from '#node/admin/server/rest/tokens-adapter.ts';
+import { tokensPort } from '#node/admin/server/rest/tokens-service.ts';
 import { type RealParts, realParts } from '../../../../../support/node/admin/server/real-parts.ts';
 import { type RunningWeb, runningWeb } from '../../../../../support/node/admin/server/running-web.ts';
 

@@ -9,13 +9,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { REQUEST_LASTS_MS } from '#domain/admin/approvals/approval.ts';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
-import type { ApprovalsPort } from '#node/admin/features/access/approvals/approvals-port.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
+import type { ApprovalsPort } from '#node/admin/features/access/approvals/approvals-types.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type {
   CertificatesPort,
   ExportedFile,
-} from '#node/admin/features/pki/certificates/certificates-port.ts';
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 

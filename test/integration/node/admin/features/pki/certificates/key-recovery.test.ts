@@ -10,14 +10,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-adapter.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type {
   CertificatesPort,
   RecoverableKey,
-} from '#node/admin/features/pki/certificates/certificates-port.ts';
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
-import { perform } from '#node/admin/server/api/port-parts.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
 const ALICE = 'alice@example.org';

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type {
   CertificatesPort,
   ImportEntry,
-} from '#node/admin/features/pki/certificates/certificates-port.ts';
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 import { Gnupg } from '../../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 

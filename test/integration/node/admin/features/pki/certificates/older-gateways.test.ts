@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {

@@ -11,11 +11,11 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { reachDecider, reachStream } from '#domain/pki/partners/reach.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import { exportMany } from '#node/admin/features/pki/certificates/export-many.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
-import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-port.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
-import type { PortParts } from '#node/admin/server/api/port-parts.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import type { Keeping } from '#node/mail/protect/key-learning/pending-keys.ts';
 import { certificateKeeper } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { recordFact } from '#node/mail/protect/outbox/outbox.ts';

@@ -6,12 +6,12 @@ import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-reco
 import { directorySchema } from '#domain/users/directories.ts';
 import type { CommandContext } from '#node/admin/cli/command.ts';
 import { directoriesList } from '#node/admin/cli/directories-commands.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
-import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-port.ts';
-import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-concerns.ts';
-import { directoriesLook } from '#node/admin/features/users/directory-sync/keep-synchronised.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-types.ts';
+import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
-import { perform } from '#node/admin/server/api/port-parts.ts';
+import { directoriesLook } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';

@@ -7,21 +7,21 @@ import { after, before, describe, it } from 'node:test';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { keySourceSchema } from '#domain/pki/partners/key-search.ts';
 import { directorySchema } from '#domain/users/directories.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-adapter.ts';
-import { directoryPort } from '#node/admin/features/users/directory/directory-adapter.ts';
+import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { directoryPort } from '#node/admin/features/users/directory/directory-service.ts';
 import type {
   CertificatesPreview,
   DirectoryPort,
   ImportPreview,
-} from '#node/admin/features/users/directory/directory-port.ts';
+} from '#node/admin/features/users/directory/directory-types.ts';
 import { fileOf } from '#node/admin/features/users/directory/exported-entries.ts';
 import {
   type ServerRequest,
   searchServer,
   serverOf,
 } from '#node/admin/features/users/directory/read-server.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-adapter.ts';
-import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-concerns.ts';
+import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';

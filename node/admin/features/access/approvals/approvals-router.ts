@@ -1,0 +1,62 @@
+/** Procedures about two persons' consent: what waits for a second person, and what needs one. */
+import { z } from 'zod';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/guarded-acts.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { ApprovalsPort } from './approvals-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly approvals: ApprovalsPort;
+  }
+}
+
+const ID_CHARS_MAX = 36; // A UUID, or its beginning.
+
+const ownActs = ({ access, caller }: AdminContext) =>
+  caller ? access.approvableWith(caller.procedures) : [];
+
+export const approvalsProcedures = router({
+  list: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) => {
+    const seesAll = ctx.caller?.procedures.has('audit.events') ?? false;
+    return ctx.ports.approvals.list({ actor: ctx.caller?.actor ?? '', acts: ownActs(ctx), seesAll });
+  }),
+
+  decide: change({
+    access: 'approver',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    tokens: false,
+  })
+    .input(z.strictObject({ id: line(ID_CHARS_MAX), decision: z.enum(['approve', 'decline']), reason }))
+    .mutation(({ ctx, input: { id, decision, reason } }) => {
+      return ctx.ports.approvals.decide({ id, decision, acts: ownActs(ctx) }, actorOf(ctx, reason));
+    }),
+
+  policy: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    async ({ ctx }) => ({ ...(await ctx.ports.approvals.policy()), ownActs: ownActs(ctx) }),
+  ),
+
+  setPolicy: change({
+    access: 'approver',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    tokens: false,
+  })
+    .input(z.strictObject({ acts: z.array(z.enum(CHOSEN_ACTS)).max(CHOSEN_ACTS.length), reason }))
+    .mutation(async ({ ctx, input }) => {
+      const { demandedFor } = await ctx.ports.approvals.policy();
+      const changed = CHOSEN_ACTS.filter((act) => demandedFor.includes(act) !== input.acts.includes(act));
+      const others = changed.filter((act) => !ownActs(ctx).includes(act));
+      if (others.length > 0) {
+        throw new AdminRefusal(
+          'not-allowed',
+          `You choose this only for what you may do yourself, not for ${others.join(', ')}.`,
+        );
+      }
+      await ctx.ports.approvals.setPolicy({ acts: input.acts }, actorOf(ctx, input.reason));
+    }),
+});

@@ -1,0 +1,96 @@
+/** Requests for consent and its policy, from the read models; changes by their deciders. */
+
+import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
+import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
+import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/admin/approvals/consent-policy.ts';
+import { CHOSEN_ACTS, mayApprove } from '#domain/admin/approvals/guarded-acts.ts';
+import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
+import { type PortParts, perform, seen } from '#node/admin/server/api/service-deps.ts';
+import { meantBy } from '#node/admin/server/api/short-id.ts';
+import type { KnownApproval } from '#projections/approvals.ts';
+import type { ApprovalRow, ApprovalsPort } from './approvals-types.ts';
+import { withConsent } from './require-approval.ts';
+
+const PAST_ROWS = 50; // What was decided lately; the log has them all.
+
+export function approvalsPort(
+  parts: PortParts & { readonly nowMs: () => number },
+  access: AccessRules,
+): ApprovalsPort {
+  const { approvals, operators, ownRoles } = parts.models;
+  const persons = (): Record<string, number> => {
+    const all = [...operators.all()]
+      .filter(({ status }) => status === 'enabled')
+      .flatMap(({ roles, ownRoles: names = [], organisation = null }) =>
+        access.approvableWith(
+          access.allowedFor({ roles, permissions: ownRoles.permissionsOf(names), organisation }),
+        ),
+      );
+    return Object.fromEntries(CHOSEN_ACTS.map((act) => [act, all.filter((one) => one === act).length]));
+  };
+  return {
+    async list(viewer) {
+      const nowMs = parts.nowMs();
+      const isHis = ({ facts }: KnownApproval): boolean =>
+        viewer.seesAll ||
+        [facts.by, personBehind(facts.by)].includes(viewer.actor) ||
+        mayApprove(facts, viewer.acts);
+      const open = approvals.open(nowMs).filter(isHis);
+      const past = [...approvals.all()].filter((one) => !isOpen(one, nowMs) && isHis(one)).slice(-PAST_ROWS);
+      return [...open.reverse(), ...past.reverse()].map((approval) => {
+        const isOwn = personBehind(approval.facts.by) === personBehind(viewer.actor);
+        const isPerson = viewer.actor.startsWith('operator/');
+        return {
+          ...rowOf(approval, nowMs),
+          mayApprove: isPerson && !isOwn && mayApprove(approval.facts, viewer.acts),
+          isOwn,
+        };
+      });
+    },
+    async decide({ id, decision, acts }, by) {
+      const candidates = approvals
+        .open(by.atMs)
+        .map(({ facts }) => ({ id: facts.approvalId, recipients: [] }));
+      const meant = meantBy(id, candidates, 'No open request has this id.');
+      const type = decision === 'approve' ? ('Approve' as const) : ('Decline' as const);
+      const command = { type, by: by.actor, acts, at: by.atMs };
+      await perform(parts, approvalDecider, approvalStream(meant.id), command, by);
+    },
+    async policy() {
+      return { demandedFor: approvals.demandedFor, acts: CHOSEN_ACTS, persons: persons() };
+    },
+    async setPolicy({ acts }, by) {
+      await seen(parts); // What another gateway recorded just now counts.
+      const counts = persons();
+      const fewest = Math.min(
+        ...acts.filter((act) => !approvals.isDemandedFor(act)).map((act) => counts[act] ?? 0),
+      );
+      const command = { type: 'DemandConsent' as const, acts, persons: fewest, at: by.atMs };
+      const set = async (): Promise<void> => {
+        await perform(parts, consentPolicyDecider, CONSENT_POLICY_STREAM, command, by);
+      };
+      const ended = approvals.demandedFor.filter((act) => !acts.includes(act));
+      if (ended.length === 0 || by.actor === 'cli') return set();
+      const about = { acts: ended.join(', ') };
+      return withConsent(parts, { act: 'end-consent', about, exactly: { acts } }, by, set);
+    },
+  };
+}
+
+function rowOf(
+  { facts, status, askedAt, reason, decision }: KnownApproval,
+  nowMs: number,
+): Omit<ApprovalRow, 'mayApprove' | 'isOwn'> {
+  const isOver = nowMs >= facts.until && (status === 'asked' || status === 'approved');
+  return {
+    id: facts.approvalId,
+    act: facts.act,
+    about: facts.about,
+    askedBy: facts.by,
+    askedAtMs: askedAt,
+    reason,
+    untilMs: facts.until,
+    state: isOver ? 'ended' : status === 'asked' ? 'waiting' : status,
+    decision,
+  };
+}

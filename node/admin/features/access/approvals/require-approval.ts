@@ -1,0 +1,91 @@
+/**
+ * Does a guarded act, when the company's policy lets one person do it, or another operator has approved exactly this.
+ *
+ *     return withConsent(parts, { act: 'export-private-key', about: { key: id }, exactly: { id, format } }, by, () =>
+ *       exportIt(),
+ *     );
+ *
+ * Without an approval the first call records the request and is refused with `needs-consent`; the same call after the
+ * approval does it, once. Check before it what can be refused anyway, so that nobody approves what is not possible. An
+ * approval is used up before `carryOut` begins: when that fails, somebody has to approve again.
+ */
+import { createHash, randomUUID } from 'node:crypto';
+import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
+import { approvalDecider, approvalStream } from '#domain/admin/approvals/approval.ts';
+import type { GuardedAct } from '#domain/admin/approvals/guarded-acts.ts';
+import { canonicalJson } from '#domain/kernel/canonical-json.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+
+export interface GuardedDeed {
+  readonly act: GuardedAct;
+  /** Shown to who decides; each name has a text in `approvals.about`. No secrets: it stands in the log. */
+  readonly about: Readonly<Record<string, string>>;
+  /** Whatever else decides what is done. Only its digest is recorded. */
+  readonly exactly?: unknown;
+}
+
+export async function withConsent<T>(
+  parts: PortParts,
+  deed: GuardedDeed,
+  by: Actor,
+  carryOut: () => Promise<T>,
+): Promise<T> {
+  const approvalId = await askConsent(parts, deed, by);
+  if (approvalId !== null) {
+    const command = { type: 'UseApproval' as const, by: by.actor, digest: digestOf(deed), at: by.atMs };
+    const meta = { ...by, requestId: `${by.requestId}|approval` };
+    await perform(parts, approvalDecider, approvalStream(approvalId), command, meta);
+  }
+  return carryOut();
+}
+
+/**
+ * The approval that lets `by` do it now, null when none is needed. Otherwise asks for one, once, and is refused with
+ * `needs-consent`: for who wants to ask before everything for the act is at hand.
+ */
+export async function askConsent(parts: PortParts, deed: GuardedDeed, by: Actor): Promise<string | null> {
+  await seen(parts).catch((error: Error) => {
+    throw unavailable(error);
+  });
+  const { approvals } = parts.models;
+  const { act, about } = deed;
+  if (!approvals.isDemandedFor(act)) return null;
+  if (by.actor.startsWith('token/') && personBehind(by.actor) === 'cli')
+    throw new AdminRefusal(
+      'not-allowed',
+      'Two persons have to agree to this. Use a token that an operator made.',
+    );
+  if (!personBehind(by.actor).startsWith('operator/')) {
+    throw new AdminRefusal(
+      'needs-consent',
+      'Two persons have to agree to this. Say who you are: --operator NAME --operator-password-file FILE',
+    );
+  }
+  const digest = digestOf(deed);
+  const own = approvals.open(by.atMs).filter(({ facts }) => facts.by === by.actor && facts.digest === digest);
+  const approved = own.find(({ status }) => status === 'approved');
+  if (approved) return approved.facts.approvalId;
+  const approvalId = own[0]?.facts.approvalId ?? randomUUID();
+  if (own.length === 0) {
+    const command = {
+      type: 'AskApproval',
+      approvalId,
+      act,
+      about,
+      digest,
+      by: by.actor,
+      at: by.atMs,
+    } as const;
+    const meta = { ...by, requestId: `${by.requestId}|ask` };
+    await perform(parts, approvalDecider, approvalStream(approvalId), command, meta);
+  }
+  throw new AdminRefusal(
+    'needs-consent',
+    `Another operator has to approve it: request ${approvalId.slice(0, 8)}. Then do the same again.`,
+  );
+}
+
+function digestOf({ act, about, exactly }: GuardedDeed): string {
+  return createHash('sha256').update(canonicalJson({ act, about, exactly })).digest('hex');
+}

@@ -1,0 +1,149 @@
+/**
+ * Talks to the company's identity provider: OpenID Connect Core 1.0 §3.1, the code flow, with PKCE (RFC 7636), state and nonce.
+ *
+ * Every request goes through the process `fetch`, and the signature of the ID token is checked here. The package is loaded when
+ * somebody needs it. Errors: rejects with whatever went wrong; `problemOf` makes a line of it.
+ */
+import type { Configuration, CustomFetch } from 'openid-client';
+import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
+import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
+import { openSecret } from './sealed-values.ts';
+import type { SignInParts } from './sign-in-deps.ts';
+
+/** A page, not a procedure: a browser that comes from another site brings no cookie, and the API refuses it. */
+const RETURN_PATH = '/sign-in/return';
+const LIMITS = { timeoutMs: 15_000, bytesMax: 1024 * 1024 }; // Somebody waits; a set of keys has some kilobytes.
+const PROBLEM_CHARS_MAX = 400;
+
+export interface Checks {
+  readonly page: string;
+  readonly state: string;
+  readonly nonce: string;
+  readonly verifier: string;
+}
+
+export interface Person {
+  readonly subject: string;
+  /** When the provider last saw a proof of theirs; 0 when it does not tell. */
+  readonly provenAtMs: number;
+  readonly claims: Readonly<Record<string, unknown>>;
+}
+
+/** What never leaves the machine needs no TLS. */
+export const isLoopback = ({ hostname }: URL): boolean =>
+  /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname);
+
+const through =
+  ({ fetch }: SignInParts, { trust }: Provider): CustomFetch =>
+  async (url, { method, headers, body }) => {
+    const end = await fetch.exchange({
+      ...LIMITS,
+      url,
+      headers,
+      method: method === 'POST' ? 'POST' : 'GET',
+      redirects: method === 'POST' ? 'none' : 'no-downgrade', // A token request may carry the client secret in its body.
+      body: body ? Buffer.from(String(body)) : undefined,
+      trust: trust || undefined,
+    });
+    if (end.kind === 'refused') throw new Error(`${end.detail}; a private address needs fetch.allowPrivate`);
+    if (end.kind === 'failed' && isUnknownCa(end.code))
+      throw new Error(`${end.detail}; if it is from your own authority, name that authority (--trust)`);
+    if (end.kind !== 'ok') throw new Error(`${end.kind}: ${end.detail}`);
+    const fields = Object.entries(end.headers).flatMap(([name, all]) => all.map((one) => [name, one]));
+    return new Response(end.bytes.length > 0 ? Buffer.from(end.bytes) : null, {
+      status: end.status,
+      headers: fields as [string, string][],
+    });
+  };
+
+/** OpenID Connect Discovery 1.0 §4. */
+export async function discover(parts: SignInParts, provider: Provider): Promise<Configuration> {
+  const oidc = await import('openid-client');
+  const secret = await openSecret(parts, provider.secret);
+  const issuer = new URL(provider.issuer);
+  const configuration = await oidc.discovery(
+    issuer,
+    provider.clientId,
+    undefined,
+    (server, ...rest) => {
+      const methods = server.token_endpoint_auth_methods_supported;
+      const isBasic = methods?.includes('client_secret_basic') ?? true; // §3: the default.
+      return (isBasic ? oidc.ClientSecretBasic : oidc.ClientSecretPost)(secret)(server, ...rest);
+    },
+    {
+      [oidc.customFetch]: through(parts, provider),
+      execute: [oidc.enableNonRepudiationChecks, ...(isLoopback(issuer) ? [oidc.allowInsecureRequests] : [])],
+    },
+  );
+  // Stricter than the package, which lets the address that all tenants of Microsoft share stand for each of them.
+  const told = configuration.serverMetadata().issuer;
+  if (told !== provider.issuer) throw new Error(`it calls itself ${told}: give exactly this as the issuer`);
+  return configuration;
+}
+
+/** Where the browser goes. `again`: the provider shall ask for a proof even if it has a session. */
+export async function wayTo(
+  configuration: Configuration,
+  { scopes }: Provider,
+  page: string,
+  again: boolean,
+): Promise<{ url: string; checks: Checks }> {
+  const oidc = await import('openid-client');
+  const [state, nonce, verifier] = [oidc.randomState(), oidc.randomNonce(), oidc.randomPKCECodeVerifier()];
+  const url = oidc.buildAuthorizationUrl(configuration, {
+    redirect_uri: page + RETURN_PATH,
+    scope: [...new Set(['openid', ...scopes.split(' ').filter(Boolean)])].join(' '),
+    code_challenge: await oidc.calculatePKCECodeChallenge(verifier),
+    code_challenge_method: 'S256',
+    state,
+    nonce,
+    ...(again && { prompt: 'login', max_age: '0' }), // Core §3.1.2.1: with max_age the token must tell auth_time.
+  });
+  return { url: url.href, checks: { page, state, nonce, verifier } };
+}
+
+/** `query`: what the browser has brought back. */
+export async function personOf(
+  configuration: Configuration,
+  { rolesClaim }: Provider,
+  query: string,
+  { page, state, nonce, verifier }: Checks,
+): Promise<Person> {
+  const oidc = await import('openid-client');
+  const back = new URL(page + RETURN_PATH);
+  back.search = query;
+  const tokens = await oidc.authorizationCodeGrant(configuration, back, {
+    pkceCodeVerifier: verifier,
+    expectedState: state,
+    expectedNonce: nonce,
+    idTokenExpected: true,
+  });
+  const token = tokens.claims();
+  if (!token) throw new Error('no ID token');
+  // Core §5.4: in this flow a provider may give the claims of scopes only there.
+  const asksMore = rolesClaim !== '' && valuesOf(token, rolesClaim).length === 0;
+  const more =
+    asksMore && configuration.serverMetadata().userinfo_endpoint
+      ? await oidc.fetchUserInfo(configuration, tokens.access_token, token.sub)
+      : {};
+  return { subject: token.sub, provenAtMs: (token.auth_time ?? 0) * 1000, claims: { ...token, ...more } };
+}
+
+/** The texts of a claim; `realm_access.roles` reaches into another, as Keycloak has it. */
+export function valuesOf(claims: Person['claims'], name: string): string[] {
+  const inner = (at: unknown, key: string): unknown => (at as Record<string, unknown> | null)?.[key];
+  return [claims[name] ?? name.split('.').reduce(inner, claims)]
+    .flat()
+    .filter((one) => typeof one === 'string');
+}
+
+export function problemOf(error: unknown): string {
+  const words: string[] = [];
+  for (let at = error; at instanceof Error; at = at.cause) {
+    words.push('error' in at ? `${at.message} (${String(at.error)})` : at.message);
+  }
+  return words
+    .join(': ')
+    .replace(/\p{Cc}/gu, ' ')
+    .slice(0, PROBLEM_CHARS_MAX);
+}

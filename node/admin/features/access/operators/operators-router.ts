@@ -1,0 +1,98 @@
+/** Procedures about the operators of the gateway themselves. */
+import { z } from 'zod';
+import { ROLES } from '#domain/admin/operators/role.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  organisationName,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import type { OperatorsPort } from './operators-types.ts';
+import { hashPassword, readablePassword } from './password.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly operators: OperatorsPort;
+  }
+}
+
+const id = z
+  .string()
+  .trim()
+  .regex(/^[a-z0-9][a-z0-9._-]{0,63}$/, 'lower-case letters, digits, dots, hyphens');
+const roles = z.array(z.enum(ROLES)).max(ROLES.length);
+const OWN_ROLES_MAX = 20; // More than there are areas to permit.
+const ownRoles = z.array(line(40)).max(OWN_ROLES_MAX).optional();
+
+export const operatorsProcedures = router({
+  list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.operators.list(),
+  ),
+
+  /** The first password is made here and shown once. */
+  create: change({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: { recordedAs: 'OperatorAdded' },
+    dangerous: true,
+  })
+    .input(
+      z.strictObject({
+        id,
+        name: line(200),
+        roles,
+        ownRoles,
+        organisation: organisationName.optional(),
+        reason: optionalReason,
+      }),
+    )
+    .mutation(async ({ ctx, input }) => {
+      const password = readablePassword();
+      const passwordHash = await hashPassword(password);
+      await ctx.ports.operators.create(
+        {
+          ...{ id: input.id, name: input.name, roles: input.roles, ownRoles: input.ownRoles },
+          organisation: input.organisation,
+          passwordHash,
+          mustChange: true,
+        },
+        actorOf(ctx, input.reason),
+      );
+      return { password };
+    }),
+
+  /** Null: he sees all organisations, and the gateway itself. */
+  setScope: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ id, organisation: organisationName.nullable(), reason }))
+    .mutation(forwardTo((ports) => ports.operators.setScope)),
+
+  setRoles: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ id, roles, ownRoles, reason }))
+    .mutation(forwardTo((ports) => ports.operators.setRoles)),
+
+  resetPassword: change({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: { recordedAs: 'OperatorPasswordChanged' },
+    dangerous: true,
+  })
+    .input(z.strictObject({ id, reason }))
+    .mutation(async ({ ctx, input }) => {
+      const password = readablePassword();
+      const passwordHash = await hashPassword(password);
+      await ctx.ports.operators.setPassword(
+        { id: input.id, passwordHash, mustChange: true },
+        actorOf(ctx, input.reason),
+      );
+      return { password };
+    }),
+
+  setEnabled: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ id, enabled: z.boolean(), reason }))
+    .mutation(forwardTo((ports) => ports.operators.setEnabled)),
+});

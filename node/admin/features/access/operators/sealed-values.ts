@@ -1,0 +1,63 @@
+/**
+ * What the sign-in has `keys` seal: secrets that stand in events, and tickets that a browser holds between two steps, so that any
+ * gateway can take the second one.
+ */
+
+import { unavailable } from '#node/admin/server/api/service-deps.ts';
+import { errorCode } from '#node/storage/ledger/execute.ts';
+import type { SignInParts } from './sign-in-deps.ts';
+
+const TICKET_MS = 15 * 60_000; // Time to install an app, or to find the key ring.
+
+const orRefusal = (error: Error): never => {
+  throw unavailable(error);
+};
+
+export const sealSecret = ({ keys }: SignInParts, secret: string): Promise<string> =>
+  keys.sealToken({ purpose: 'sign-in-secret', data: Buffer.from(secret) }).catch(orRefusal);
+
+export const openSecret = async ({ keys }: SignInParts, token: string): Promise<string> =>
+  Buffer.from(await keys.openToken({ purpose: 'sign-in-secret', token }).catch(orRefusal)).toString();
+
+/** What each kind of ticket holds. */
+interface Tickets {
+  /** Sealing makes each one unique: the ticket itself is the challenge. */
+  readonly challenge: Record<never, never>;
+  readonly app: { readonly operator: string; readonly secret: string };
+  readonly provider: {
+    readonly issuer: string;
+    readonly page: string;
+    readonly state: string;
+    readonly nonce: string;
+    readonly verifier: string;
+    /** The session that is to be confirmed; null for a sign-in. */
+    readonly confirms: string | null;
+  };
+}
+
+export function ticketOf<Kind extends keyof Tickets>(
+  { keys, nowMs }: SignInParts,
+  kind: Kind,
+  holds: Tickets[Kind],
+): Promise<string> {
+  const data = Buffer.from(JSON.stringify({ kind, holds, atMs: nowMs() }));
+  return keys.sealToken({ purpose: 'sign-in-ticket', data }).catch(orRefusal);
+}
+
+/** Null: not ours, of another kind, or too old. */
+export async function openTicket<Kind extends keyof Tickets>(
+  { keys, nowMs }: SignInParts,
+  kind: Kind,
+  token: string,
+): Promise<Tickets[Kind] | null> {
+  const data = await keys
+    .openToken({ purpose: 'sign-in-ticket', token })
+    .catch((error: Error) => (errorCode(error) === 'malformed' ? null : orRefusal(error)));
+  if (data === null) return null;
+  const ticket = JSON.parse(Buffer.from(data).toString()) as {
+    kind: string;
+    holds: Tickets[Kind];
+    atMs: number;
+  };
+  return ticket.kind === kind && Math.abs(nowMs() - ticket.atMs) <= TICKET_MS ? ticket.holds : null;
+}

@@ -1,0 +1,169 @@
+/** Procedures about the operator's own session: sign in and out, who am I, prove it again, change my password. */
+import { TRPCError } from '@trpc/server';
+import { z } from 'zod';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { actorOf, change, read, router } from '#node/admin/server/api/trpc.ts';
+import { isGuessable } from '#node/platform/auth/guessable.ts';
+import { ownSession } from './own-session.ts';
+import { hashPassword, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN } from './password.ts';
+import { ticketOf } from './sealed-values.ts';
+import { endSession, openSessions, sessionOf } from './sessions.ts';
+import { RECENT_MS } from './sign-in.ts';
+import { ownFactorProcedures, passkeyAnswer } from './two-factor-procedures.ts';
+
+const NAME_CHARS_MAX = 64;
+const GUESSES_MIN = 1e10; // zxcvbn's best mark: enough behind a lock-out and a slow hash.
+
+const name = z.string().trim().min(1).max(NAME_CHARS_MAX);
+const password = z.string().min(1).max(PASSWORD_CHARS_MAX);
+const newPassword = z.string().min(PASSWORD_CHARS_MIN).max(PASSWORD_CHARS_MAX);
+const proof = z.strictObject({
+  password: password.optional(),
+  code: z.string().trim().min(1).max(40).optional(),
+  passkey: passkeyAnswer.optional(),
+});
+
+/** A session never outlives the next sign-in on the same browser. */
+async function replaceToken(ctx: AdminContext, token: string | null): Promise<void> {
+  if (ctx.token) await ctx.signIn.signOut(ctx.token);
+  ctx.setToken(token);
+}
+
+const unfit = (message: string): TRPCError => new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
+
+export const sessionProcedures = router({
+  current: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
+    async ({ ctx }) => {
+      if (!ctx.caller) return null;
+      return {
+        name: ctx.caller.name,
+        roles: ctx.caller.roles,
+        ownRoles: ctx.caller.ownRoles ?? [],
+        organisation: ctx.caller.organisation,
+        mustChange: ctx.caller.mustChange,
+        mustSetUpFactor: ctx.caller.mustSetUpFactor ?? false,
+        method: sessionOf(ctx.signIn.parts, ctx.caller.session?.id ?? '')?.method ?? null,
+        isRecent: ctx.caller.session?.isRecent ?? false,
+        allowed: [...ctx.caller.procedures],
+        mailbox: ctx.caller.organisation === null && ctx.ports.mailbox !== null,
+      };
+    },
+  ),
+
+  /** What the sign-in page offers beside the password. */
+  ways: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
+    ({ ctx }) => {
+      const { signIn } = ctx.signIn.parts.models;
+      const passkeys = signIn.whoHas((has) => has.passkeys.length > 0) !== null;
+      return { provider: signIn.settings.provider?.name ?? null, passkeys };
+    },
+  ),
+
+  /** For a passkey to sign. */
+  challenge: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
+    ticketOf(ctx.signIn.parts, 'challenge', {}),
+  ),
+
+  /** `wrong` says neither whether the account exists nor what was wrong. */
+  signIn: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
+    .input(proof.extend({ name: name.optional() }))
+    .mutation(async ({ ctx, input }) => {
+      const { signIn, address } = ctx;
+      const result = await signIn.proofs.whole(input, address);
+      if (result.kind !== 'proven') return result;
+      await replaceToken(
+        ctx,
+        await signIn.open(result.account, result.method, address, signIn.parts.nowMs()),
+      );
+      return { kind: 'signed-in', name: result.account.id } as const;
+    }),
+
+  /** Takes what a sign-in takes. */
+  confirm: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+    .input(proof)
+    .mutation(async ({ ctx, input }) => {
+      const { id, operator } = ownSession(ctx);
+      const result = await ctx.signIn.proofs.besideSession({ ...input, name: operator }, ctx.address);
+      if (result.kind !== 'proven') return result;
+      await ctx.signIn.confirm(id, operator, result.method);
+      return { kind: 'confirmed' } as const;
+    }),
+
+  /** `page`: the origin of the page. */
+  beginAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ page: z.string().max(300), confirms: z.boolean().default(false) }))
+    .mutation(({ ctx, input }) =>
+      ctx.signIn.provider.begin(input.page, input.confirms ? ownSession(ctx).id : null),
+    ),
+
+  finishAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ ticket: z.string().max(2_000), query: z.string().max(8_000) }))
+    .mutation(async ({ ctx, input }) => {
+      const { signIn, address, caller } = ctx;
+      const result = await signIn.provider.finish(input, address);
+      if (result.kind !== 'found') return result;
+      const { account, provenAtMs, confirms } = result;
+      if (confirms === null) {
+        await replaceToken(ctx, await signIn.open(account, 'provider', address, provenAtMs));
+        return { kind: 'signed-in' } as const;
+      }
+      const isSame = caller?.session?.id === confirms && caller.name === account.id;
+      if (!isSame || signIn.parts.nowMs() - provenAtMs > RECENT_MS) return { kind: 'not-confirmed' } as const;
+      await signIn.confirm(confirms, account.id, 'provider');
+      return { kind: 'confirmed' } as const;
+    }),
+
+  signOut: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
+    replaceToken(ctx, null),
+  ),
+
+  list: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
+    async ({ ctx }) => {
+      const own = ownSession(ctx);
+      const all = await openSessions(ctx.signIn.parts, ctx.signIn.operators);
+      return all
+        .filter((row) => row.operator === own.operator)
+        .map((row) => ({ ...row, isThis: row.id === own.id }));
+    },
+  ),
+
+  /** One of one's own. */
+  end: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ id: z.string().max(64) }))
+    .mutation(({ ctx, input: { id } }) => {
+      if (sessionOf(ctx.signIn.parts, id)?.operator !== ownSession(ctx).operator) {
+        throw new AdminRefusal('unknown', 'You have no such session.');
+      }
+      return endSession(ctx.signIn.parts, id, actorOf(ctx, ''));
+    }),
+
+  changePassword: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ current: password, next: newPassword }))
+    .mutation(async ({ ctx, input }) => {
+      const { signIn, address } = ctx;
+      const by = actorOf(ctx, '');
+      const self = ctx.caller!.name;
+      const session = sessionOf(signIn.parts, ctx.caller?.session?.id ?? '');
+      // By the actor: the name of another kind of caller may be an operator's, too.
+      const proven =
+        by.actor === `operator/${self}` ? await signIn.proofs.password(self, input.current, address) : null;
+      if (proven?.kind !== 'proven') throw unfit('the present password is another one');
+      if (proven.method === 'break-glass') throw unfit('the password of this account is made by the gateway');
+      // Whoever made or saw the present one would go on knowing it. Compared as the hash takes it (password.ts).
+      if (input.next.normalize('NFC') === input.current.normalize('NFC')) {
+        throw unfit('the new password is the present one: choose another');
+      }
+      if (await isGuessable(input.next, [self, proven.account.name, 'sealgate'], GUESSES_MIN)) {
+        throw new AdminRefusal('guessable', 'This password is soon guessed. Take several unrelated words.');
+      }
+      const passwordHash = await hashPassword(input.next);
+      await ctx.ports.operators.setPassword({ id: self, passwordHash, mustChange: false }, by);
+      // All sessions of the operator have ended by the change itself; this browser gets a new one.
+      if (session === null) return;
+      const account = { ...proven.account, passwordHash };
+      await replaceToken(ctx, await signIn.open(account, session.method, address, session.provenAt));
+    }),
+
+  ...ownFactorProcedures,
+});

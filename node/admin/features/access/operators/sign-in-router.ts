@@ -1,0 +1,107 @@
+/** Procedures about how all operators sign in: policy, identity provider, lost factors, sessions, the break-glass account. */
+import { z } from 'zod';
+import { isRole } from '#domain/admin/operators/role.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
+import { isLoopback } from './oidc-client.ts';
+import type { SignInPort } from './sign-in-types.ts';
+import { factorName, pageOrigin } from './two-factor-procedures.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly signIn: SignInPort;
+  }
+}
+
+const id = line(64).min(1);
+const issuer = line(300).refine((text) => {
+  const url = URL.parse(text);
+  return url !== null && (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopback(url)));
+}, 'an address that begins with https://');
+
+const provider = z
+  .strictObject({
+    name: line(60).min(1),
+    issuer,
+    clientId: line(300).min(1),
+    secret: line(1_000).min(1).optional(),
+    trust: trustedAuthorities.default(''),
+    pages: z.array(pageOrigin).min(1).max(20),
+    scopes: line(300).default('profile'),
+    rolesClaim: line(200).default(''),
+    roles: z
+      .array(z.strictObject({ value: line(300).min(1), role: id }))
+      .max(100)
+      .default([]),
+    reason,
+  })
+  .refine(({ rolesClaim, roles }) => (rolesClaim === '') === (roles.length === 0), {
+    path: ['roles'],
+    message: 'give a claim and which of its values mean which role, or neither',
+  });
+
+export const signInProcedures = router({
+  state: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.signIn.state(),
+  ),
+
+  setPolicy: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(
+      z.strictObject({
+        secondFactor: z.boolean().optional(),
+        confirmDangerous: z.boolean().optional(),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.signIn.setPolicy)),
+
+  setProvider: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(provider)
+    .mutation(async ({ ctx, input: { reason: why, ...settings } }) => {
+      const known = (await ctx.ports.roles.list()).map(({ name }) => name);
+      const unknown = settings.roles.find(({ role }) => !isRole(role) && !known.includes(role));
+      if (unknown) throw new AdminRefusal('unknown', `There is no role ${unknown.role}.`);
+      await ctx.ports.signIn.setProvider(settings, actorOf(ctx, why));
+    }),
+
+  removeProvider: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ reason }))
+    .mutation(({ ctx, input }) => ctx.ports.signIn.removeProvider(actorOf(ctx, input.reason))),
+
+  /** OpenID Connect Core 1.0, section 2: a subject has 255 characters at most. */
+  bind: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ id, subject: line(255).min(1).nullable(), reason }))
+    .mutation(forwardTo((ports) => ports.signIn.bind)),
+
+  removeFactor: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ id, factor: factorName.default('all'), reason }))
+    .mutation(forwardTo((ports) => ports.signIn.removeFactor)),
+
+  sessions: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.signIn.sessions(),
+  ),
+
+  endSession: change({ access: 'operators', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ id, reason }))
+    .mutation(({ ctx, input }) => ctx.ports.signIn.endSession(input.id, actorOf(ctx, input.reason))),
+
+  /** The password is shown once. */
+  makeBreakGlass: change({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: { recordedAs: 'BreakGlassChosen' },
+    dangerous: true,
+  })
+    .input(z.strictObject({ reason }))
+    .mutation(({ ctx, input }) => ctx.ports.signIn.makeBreakGlass(actorOf(ctx, input.reason))),
+
+  acknowledgeBreakGlass: change({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+  })
+    .input(z.strictObject({ sessions: z.array(id).max(1_000).optional(), reason }))
+    .mutation(({ ctx, input }) => ctx.ports.signIn.acknowledge(input.sessions, actorOf(ctx, input.reason))),
+});

@@ -1,0 +1,132 @@
+/** Procedures by which operators set up and remove their own second factors. Each change needs a recent proof, whatever the policy. */
+
+import { z } from 'zod';
+import {
+  type CredentialsCommand,
+  credentialsDecider,
+  credentialsStream,
+} from '#domain/admin/operators/credentials.ts';
+import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-request.ts';
+import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { actorOf, change, line, read } from '#node/admin/server/api/trpc.ts';
+import { newPasskey, placeOf } from '#node/platform/auth/passkey.ts';
+import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
+import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
+import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
+import { isOwnAccount, ownSession } from './own-session.ts';
+import { openTicket, sealSecret, ticketOf } from './sealed-values.ts';
+import { record } from './sign-in-deps.ts';
+import { factorsOf } from './sign-in-types.ts';
+
+const ticket = z.string().max(1_000);
+export const passkeyAnswer = z.strictObject({ challenge: ticket, told: z.string().max(12_000) });
+/** `app`, `all`, or the id of a passkey. */
+export const factorName = z.string().min(1).max(4_000);
+export const pageOrigin = z
+  .url({ protocol: /^https?$/ })
+  .max(300)
+  .transform((url) => new URL(url).origin);
+
+function changing(ctx: AdminContext) {
+  const { id, operator, method } = ownSession(ctx);
+  if (!isOwnAccount(method)) throw new AdminRefusal('not-allowed', 'This account has no second factor here.');
+  // Whoever handed out the first password could otherwise leave a passkey of their own behind.
+  if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'Set a password of your own first.');
+  if (!ctx.caller?.session?.isRecent) throw needsConfirmation();
+  const { parts } = ctx.signIn;
+  const perform = (command: CredentialsCommand) =>
+    record(parts, credentialsDecider, credentialsStream(operator), command, actorOf(ctx, ''));
+  return {
+    parts,
+    operator,
+    keeps: id,
+    at: parts.nowMs(),
+    perform,
+    /** The codes are shown now and never again; none, where those that were made before still count. */
+    async withCodes(command: (digests: readonly string[]) => CredentialsCommand) {
+      const { codes, digests } = newRecoveryCodes();
+      const events = await perform(command(digests));
+      return { recoveryCodes: events.some(({ type }) => type === 'OperatorRecoveryCodesMade') ? codes : [] };
+    },
+  };
+}
+
+const tooLate = (): AdminRefusal => new AdminRefusal('expired', 'This took too long. Begin again.');
+
+export const ownFactorProcedures = {
+  factors: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
+    ({ ctx }) => factorsOf(ctx.signIn.parts.models.signIn, ownSession(ctx).operator),
+  ),
+
+  /** Nothing counts until `addApp` has seen a code. `host`: what the app shall call this gateway. */
+  beginApp: change({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: { recordedAs: 'OperatorAppAdded' }, // The secret is worthless until the app is added.
+  })
+    .input(z.strictObject({ host: line(253) }))
+    .mutation(async ({ ctx, input }) => {
+      const { parts, operator } = changing(ctx);
+      const secret = newTotpSecret();
+      const picture = await qrCodeImage(totpUri(secret, `Sealgate ${input.host}`, operator));
+      return { secret, picture, ticket: await ticketOf(parts, 'app', { operator, secret }) };
+    }),
+
+  addApp: change({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
+  })
+    .input(z.strictObject({ ticket, code: z.string().max(40) }))
+    .mutation(async ({ ctx, input }) => {
+      const { parts, operator, keeps, at, withCodes } = changing(ctx);
+      const begun = await openTicket(parts, 'app', input.ticket);
+      if (begun?.operator !== operator) throw tooLate();
+      const step = totpStepOf(begun.secret, input.code, 0, at);
+      if (step === null) {
+        throw new AdminRefusal(
+          'wrong-code',
+          'The code is wrong. Check the clock of the telephone, and try the next one.',
+        );
+      }
+      const secret = await sealSecret(parts, begun.secret);
+      return withCodes((digests) => ({ type: 'AddApp', secret, step, digests, keeps, at }));
+    }),
+
+  addPasskey: change({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
+  })
+    .input(passkeyAnswer.extend({ name: line(60).min(1), page: pageOrigin }))
+    .mutation(async ({ ctx, input: { challenge, told, name, page } }) => {
+      const { parts, keeps, at, withCodes } = changing(ctx);
+      if ((await openTicket(parts, 'challenge', challenge)) === null) throw tooLate();
+      const made = newPasskey(told, challenge, placeOf(page), at);
+      if (made === null || made.id === 'app' || made.id === 'all') {
+        throw new AdminRefusal('malformed', 'This is no passkey that was made for this page.');
+      }
+      // Web Authentication §7.1: an id that somebody has already is refused.
+      if (parts.models.signIn.whoHas(({ passkeys }) => passkeys.some(({ id }) => id === made.id)) !== null) {
+        throw new AdminRefusal('already-known', 'This passkey is set up already.');
+      }
+      const passkey = { id: made.id, publicKey: made.publicKey, name, origin: page };
+      return withCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));
+    }),
+
+  renewRecoveryCodes: change({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
+  }).mutation(({ ctx }) => {
+    const { at, withCodes } = changing(ctx);
+    return withCodes((digests) => ({ type: 'MakeRecoveryCodes', digests, at }));
+  }),
+
+  removeFactor: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ factor: factorName }))
+    .mutation(async ({ ctx, input }) => {
+      const { keeps, at, perform } = changing(ctx);
+      await perform({ type: 'RemoveFactor', factor: input.factor, keeps, at });
+    }),
+};

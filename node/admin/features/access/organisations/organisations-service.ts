@@ -1,0 +1,71 @@
+/** Organisations of the management, from the read models; changes by their deciders. */
+
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import { otherReaders } from '#domain/policy/other-readers.ts';
+import { ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
+import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import type { OrganisationRow, OrganisationsPort } from './organisations-types.ts';
+
+export function organisationsPort(parts: PortParts): OrganisationsPort {
+  const { organisations, people, policy, operators } = parts.models;
+  const isOfAnother = (address: string, name: string): boolean =>
+    ![null, name].includes(people.organisationOf(address));
+  const rowOf = (name: string): OrganisationRow => {
+    const ownRules = policy.of(name).published !== null;
+    const common = ownRules ? undefined : policy.published?.book;
+    return {
+      name,
+      domains: [...people.domains()].filter((one) => one.organisation === name).map(({ domain }) => domain),
+      ownRules,
+      readElsewhere: common ? otherReaders(common).filter((address) => isOfAnother(address, name)) : [],
+      operators: [...operators.all()].filter((one) => one.organisation === name).map((one) => one.operatorId),
+    };
+  };
+  /** Those of a new gateway. */
+  async function publishFirstRules(name: string, by: Actor): Promise<void> {
+    const stream = ruleBookStream(name);
+    // The log takes what has the same id for the same wish, given twice.
+    const as = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
+    const save = { type: 'SaveRuleBookDraft' as const, book: DEFAULT_RULE_BOOK, at: by.atMs };
+    await perform(parts, ruleBookDecider, stream, save, as('draft'));
+    await perform(
+      parts,
+      ruleBookDecider,
+      stream,
+      { type: 'PublishRuleBookDraft', at: by.atMs },
+      as('publish'),
+    );
+  }
+  return {
+    async list() {
+      return organisations.names().map(rowOf);
+    },
+    async add({ name }, by) {
+      const command = { type: 'AddOrganisation' as const, name, at: by.atMs };
+      await perform(parts, organisationDecider, organisationStream(name), command, by);
+      // Those of another company may send copies of mail to its archive and its people.
+      if (policy.of(name).published === null) await publishFirstRules(name, by);
+    },
+    async remove({ name }, by) {
+      const { domains, operators: theirs } = rowOf(knownOrganisation(parts.models, name));
+      const left = [...domains, ...theirs];
+      if (left.length > 0)
+        throw new AdminRefusal(
+          'not-allowed',
+          `It still has ${left.join(', ')}. Give these to another one first.`,
+        );
+      const command = { type: 'RemoveOrganisation' as const, at: by.atMs };
+      await perform(parts, organisationDecider, organisationStream(name), command, by);
+    },
+    async giveDomain({ domain, organisation }, by) {
+      const chosen = knownOrganisation(parts.models, organisation);
+      const command = { type: 'ChooseOrganisation' as const, organisation: chosen, at: by.atMs };
+      await perform(parts, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+    },
+  };
+}

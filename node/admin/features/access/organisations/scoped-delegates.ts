@@ -1,0 +1,22 @@
+/** Deputies as the operators of one organisation see and appoint them. */
+import type { DeputiesPort } from '#node/admin/features/users/users/delegates-types.ts';
+import { notFound, type Scope } from './scope.ts';
+
+const NO_PERSON = 'There is no person with this address.';
+
+export function scopedDeputies(deputies: DeputiesPort, scope: Scope): DeputiesPort {
+  const ours = (...addresses: string[]): void => {
+    if (!addresses.every(scope.hasTyped)) throw notFound(NO_PERSON);
+  };
+  return {
+    list: async () => (await deputies.list()).filter(({ address }) => scope.has(address)),
+    async appoint(request, by) {
+      ours(request.address, request.deputy);
+      await deputies.appoint(request, by);
+    },
+    async dismiss(request, by) {
+      ours(request.address);
+      await deputies.dismiss(request, by);
+    },
+  };
+}

@@ -1,0 +1,124 @@
+/** People, mail domains and PDF passwords as the operators of one organisation see and change them. */
+import { parseMailbox } from '#domain/formats/address/address.ts';
+import { isAnySender } from '#domain/partners/pdf/pdf-pair.ts';
+import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
+import type { PdfAdminPort, PdfPair } from '#node/admin/features/partners/pdf/pdf-types.ts';
+import { peopleIn } from '#node/admin/features/users/users/user-list.ts';
+import type { PeoplePort } from '#node/admin/features/users/users/users-types.ts';
+import { AdminRefusal, type PageRequest } from '#node/admin/server/api/admin-request.ts';
+import { page } from '#node/admin/server/api/service-deps.ts';
+import { notFound, type Scope } from './scope.ts';
+
+const NOT_OURS = 'This is not one of our mail domains.';
+const NO_PERSON = 'There is no person with this address.';
+const NO_PAIR = 'There is no password for this pair.';
+
+/** All rows, to be filtered before they are counted. */
+export const whole = <R extends PageRequest>(request: R): R => ({
+  ...request,
+  page: 0,
+  pageRows: Number.MAX_SAFE_INTEGER,
+});
+
+type ScopedPeople = Pick<
+  PeoplePort,
+  | 'list'
+  | 'enroll'
+  | 'enrollList'
+  | 'withdraw'
+  | 'domains'
+  | 'setDomainLanguage'
+  | 'setRecipientCheck'
+  | 'setPublished'
+>;
+
+export function scopedPeople(people: PeoplePort, scope: Scope): ScopedPeople {
+  const domain = (name: string): void => {
+    if (!scope.hasDomain(name)) throw notFound(NOT_OURS);
+  };
+  const mayEnroll = (address: string): void => {
+    if (!scope.hasTyped(address))
+      throw new AdminRefusal('not-allowed', `${address}: this address is in none of our mail domains.`);
+  };
+  return {
+    async list(request) {
+      const { rows } = await people.list(whole(request));
+      return page(
+        rows.filter(({ address }) => scope.has(address)),
+        request,
+      );
+    },
+    async enroll(request, by) {
+      mayEnroll(request.address);
+      await people.enroll(request, by);
+    },
+    async enrollList(request, by) {
+      for (const { address } of peopleIn(request.bytes)) if (parseMailbox(address).ok) mayEnroll(address);
+      return people.enrollList(request, by);
+    },
+    async withdraw(request, by) {
+      if (!scope.hasTyped(request.address)) throw notFound(NO_PERSON);
+      await people.withdraw(request, by);
+    },
+    domains: async () => (await people.domains()).filter((row) => scope.has(`x@${row.domain}`)),
+    async setDomainLanguage(request, by) {
+      domain(request.domain);
+      await people.setDomainLanguage(request, by);
+    },
+    async setRecipientCheck(request, by) {
+      domain(request.domain);
+      await people.setRecipientCheck(request, by);
+    },
+    async setPublished(request, by) {
+      domain(request.domain);
+      await people.setPublished(request, by);
+    },
+  };
+}
+
+type ScopedPdf = Pick<
+  PdfAdminPort,
+  'pairs' | 'pair' | 'show' | 'reset' | 'resendNotice' | 'templates' | 'setTemplate' | 'removeTemplate'
+>;
+
+/** A password that all senders share is of no sender: it is left to the operators of the gateway. */
+export function scopedPdf(pdf: PdfAdminPort, scope: Scope): ScopedPdf {
+  const isTheirs = ({ sender }: PdfPair): boolean => !isAnySender(sender) && scope.hasTyped(sender);
+  const theirs = (pair: PdfPair): void => {
+    if (!isTheirs(pair)) throw notFound(NO_PAIR);
+  };
+  const domain = (name: string): void => {
+    if (name === DEFAULT_TEMPLATE || !scope.hasDomain(name)) throw notFound(NOT_OURS);
+  };
+  return {
+    async pairs(request) {
+      const { rows } = await pdf.pairs(whole(request));
+      return page(
+        rows.filter(({ sender }) => scope.has(sender)),
+        request,
+      );
+    },
+    pair: async (pair) => (isTheirs(pair) ? pdf.pair(pair) : null),
+    async show(request, by) {
+      theirs(request);
+      return pdf.show(request, by);
+    },
+    async reset(pair, by) {
+      theirs(pair);
+      await pdf.reset(pair, by);
+    },
+    async resendNotice(pair, by) {
+      theirs(pair);
+      await pdf.resendNotice(pair, by);
+    },
+    templates: async () => (await pdf.templates()).filter((row) => scope.has(`x@${row.domain}`)),
+    async setTemplate(request, by) {
+      domain(request.domain);
+      await pdf.setTemplate(request, by);
+    },
+    async removeTemplate(request, by) {
+      domain(request.domain);
+      await pdf.removeTemplate(request, by);
+    },
+  };
+}

@@ -1,0 +1,35 @@
+/** Procedures about custom roles, and the permissions that they are made of. */
+import { z } from 'zod';
+import { OWN_ROLE_NAME } from '#domain/admin/operators/own-role.ts';
+import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
+import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { RolesPort } from './roles-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly roles: RolesPort;
+  }
+}
+
+const name = z.string().trim().regex(OWN_ROLE_NAME, 'up to 40 lower-case letters, digits, dots, hyphens');
+const permissions = z
+  .array(z.enum(PERMISSIONS.map((permission) => permission.name)))
+  .min(1)
+  .max(PERMISSIONS.length);
+
+export const rolesProcedures = router({
+  list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    async ({ ctx }) => ({
+      roles: await ctx.ports.roles.list(),
+      permissions: PERMISSIONS.map((permission) => ({ ...permission })),
+    }),
+  ),
+
+  set: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ name, permissions, reason }))
+    .mutation(forwardTo((ports) => ports.roles.set)),
+
+  remove: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ name, reason }))
+    .mutation(forwardTo((ports) => ports.roles.remove)),
+});

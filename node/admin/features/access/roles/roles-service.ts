@@ -1,0 +1,23 @@
+/** Custom roles from the read models; changes by their decider. */
+import { ownRoleDecider, ownRoleStream } from '#domain/admin/operators/own-role.ts';
+import { type PortParts, perform, seen } from '#node/admin/server/api/service-deps.ts';
+import type { RolesPort } from './roles-types.ts';
+
+export function rolesPort(parts: PortParts): RolesPort {
+  const { operators, ownRoles } = parts.models;
+  const holders = (name: string): string[] =>
+    [...operators.all()].filter((one) => one.ownRoles?.includes(name)).map(({ operatorId }) => operatorId);
+  return {
+    list: async () =>
+      [...ownRoles.all].map(([name, permissions]) => ({ name, permissions, operators: holders(name) })),
+    async set({ name, permissions }, by) {
+      const command = { type: 'DefineRole' as const, name, permissions, at: by.atMs };
+      await perform(parts, ownRoleDecider, ownRoleStream(name), command, by);
+    },
+    async remove({ name }, by) {
+      await seen(parts); // Who got it on another gateway just now counts.
+      const command = { type: 'RemoveRole' as const, holders: holders(name).length, at: by.atMs };
+      await perform(parts, ownRoleDecider, ownRoleStream(name), command, by);
+    },
+  };
+}

@@ -1,0 +1,47 @@
+/** Time stamps of the log for the management: the choice, the last stamp, and the alarm when they fail. */
+import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { CheckpointStampsPort } from './checkpoint-stamps-router.ts';
+
+export function checkpointStampsPort(parts: PortParts): CheckpointStampsPort {
+  const { checkpointStamps, timeStamps } = parts.models;
+  return {
+    async state() {
+      const { everyMinutes, stamps, hasUnstamped } = checkpointStamps;
+      const { last, failure } = stamps;
+      return {
+        ...{ everyMinutes, hasUnstamped },
+        last: last && { position: last.position, authority: last.authority, atMs: last.at },
+        failure: failure && everyMinutes !== null ? { why: failure.why, sinceMs: failure.at } : null,
+      };
+    },
+    async choose({ everyMinutes }, by) {
+      if (everyMinutes !== null && timeStamps.servers.length === 0)
+        throw new AdminRefusal('not-allowed', 'There is no time stamp server. Add one first.');
+      const command = { type: 'ChooseCheckpointStamps', everyMinutes, at: by.atMs } as const;
+      await perform(parts, stampPolicyDecider, STAMP_POLICY_STREAM, command, by);
+    },
+  };
+}
+
+export function checkpointStampAlarms({ checkpointStamps }: ReadModels): AlarmSource {
+  return () => {
+    const { everyMinutes, stamps } = checkpointStamps;
+    if (everyMinutes === null || !stamps.failure) return [];
+    const { why } = stamps.failure;
+    const sentence = `the log gets no time stamp (${why}); it is tried again automatically; see: sealgate audit stamps`;
+    return [
+      {
+        code: 'log-not-stamped',
+        severity: 'amber',
+        facts: { why },
+        sentence,
+        page: '/certificates/time-stamps',
+        of: 'cluster',
+      },
+    ];
+  };
+}

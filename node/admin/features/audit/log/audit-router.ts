@@ -1,0 +1,61 @@
+/** Procedures about the event log as an auditor reads it. */
+
+import { z } from 'zod';
+import { organisationName, read, router } from '#node/admin/server/api/trpc.ts';
+import { type AuditPort, THINGS } from './audit-types.ts';
+import type { PastPort } from './past-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly audit: AuditPort;
+    readonly past: PastPort;
+  }
+}
+
+const instant = z.number().int().nonnegative().nullable().default(null);
+const kind = z.string().trim().max(80);
+const moment = z.string().trim().min(1).max(60);
+
+export const auditProcedures = router({
+  /** Prepares a past moment, and says which procedures answer for it. Whoever may call this may look at the past. */
+  moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
+    .input(z.strictObject({ at: moment }))
+    .query(async ({ ctx, input }) => {
+      const found = await ctx.ports.past.moment(input.at);
+      const answers = ctx.access.procedures.filter(({ past }) => past).map(({ name }) => name);
+      return found.state === 'ready' ? { ...found, answers } : found;
+    }),
+
+  difference: read({ access: 'log', scope: 'gateway', past: 'ignored', discloses: 'nothing' })
+    .input(z.strictObject({ from: moment, to: moment.default('now') }))
+    .query(({ ctx, input }) => ctx.ports.past.difference(input.from, input.to)),
+
+  history: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        of: z.enum(THINGS),
+        id: z.string().trim().min(1).max(320),
+        organisation: organisationName.optional(),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.audit.history(input)),
+
+  events: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        before: z
+          .string()
+          .regex(/^\d{1,20}$/)
+          .nullable()
+          .default(null),
+        limit: z.number().int().min(1).max(200).default(50),
+        search: z.string().trim().max(200).default(''),
+        orKinds: z.array(kind).max(200).default([]),
+        kind: kind.default(''),
+        actor: z.string().trim().max(200).default(''),
+        fromMs: instant,
+        toMs: instant,
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.audit.events(input)),
+});

@@ -1,0 +1,112 @@
+/**
+ * The event log for an auditor: newest first, filtered, a page at a time, read from the ledger as it stands.
+ *
+ * There is no index: a request looks at SCAN_EVENTS_MAX events and gives a cursor to go on with, so a search through
+ * years of changes shows its progress instead of waiting.
+ */
+
+import type { StoredEvent } from '#consensus/event-log.ts';
+import { eventId } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { AuditPort, AuditRow } from './audit-types.ts';
+import { historyOf } from './entity-history.ts';
+import { nameOfStream } from './stream-name.ts';
+
+const CHUNK_EVENTS = 500n;
+const SCAN_EVENTS_MAX = 10_000n; // About 100 ms of reading.
+const REQUEST_EVENTS_MAX = 200; // The longest page.
+const VALUE_CHARS_MAX = 160; // A certificate as base64 has 2,000; the auditor wants to see that it is one.
+const PAYLOAD_CHARS_MAX = 100_000;
+
+/**
+ * Long text in a payload is binary: shown by its beginning and its length. What passwords can be tried on is not shown at all: their
+ * hashes, and keys that they lock.
+ */
+function shortened(key: string, value: unknown): unknown {
+  if (['passwordHash', 'lock', 'digests'].includes(key)) return '…';
+  if (typeof value !== 'string' || value.length <= VALUE_CHARS_MAX) return value;
+  return `${value.slice(0, VALUE_CHARS_MAX / 2)}… (${value.length} characters)`;
+}
+
+function payloadText(payload: Uint8Array): string {
+  const text = Buffer.from(payload).toString('utf8');
+  try {
+    return JSON.stringify(JSON.parse(text, shortened), null, 2).slice(0, PAYLOAD_CHARS_MAX);
+  } catch {
+    return String(shortened('', text)); // Written by a newer version perhaps; still the auditor's to see.
+  }
+}
+
+function rowOf(event: StoredEvent, name: string): AuditRow {
+  return {
+    position: String(event.position),
+    stream: event.stream,
+    name,
+    version: event.version,
+    kind: event.kind,
+    atMs: event.atMs,
+    actor: event.actor,
+    reason: event.reason,
+    node: event.node,
+    hash: Buffer.from(event.hash).toString('hex'),
+    payload: payloadText(event.payload),
+  };
+}
+
+/** The first events of a request, for the `requestId` of a line in the operators' log. */
+function eventIdsOf(search: string): Set<string> {
+  const length = /^[0-9a-f-]{36}$/.test(search) ? REQUEST_EVENTS_MAX : 0;
+  return new Set(Array.from({ length }, (_, index) => eventId(search, index)));
+}
+
+export function auditReader(
+  ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
+  models: ReadModels,
+  /** What the reader may see. */
+  isOpen: (event: StoredEvent) => boolean = () => true,
+): AuditPort {
+  const nameOf = (stream: string): string => nameOfStream(models, stream);
+  return {
+    async history(thing) {
+      const open = (await historyOf(ledger, models, thing)).filter(({ event }) => isOpen(event));
+      // A whole rule book says little about one rule.
+      return open.map(({ event, rule }) => ({
+        ...rowOf(rule ? { ...event, payload: new Uint8Array() } : event, nameOf(event.stream)),
+        rule,
+      }));
+    },
+    async events(request) {
+      const search = request.search.toLowerCase();
+      const actor = request.actor.toLowerCase();
+      const ofRequest = eventIdsOf(search);
+      const fits = (e: StoredEvent): boolean =>
+        isOpen(e) &&
+        (request.fromMs === null || e.atMs >= request.fromMs) &&
+        (request.toMs === null || e.atMs <= request.toMs) &&
+        e.actor.toLowerCase().includes(actor) &&
+        (!request.kind || e.kind === request.kind) &&
+        (search === '' ||
+          request.orKinds?.includes(e.kind) ||
+          `#${e.position}` === search ||
+          ofRequest.has(e.id) ||
+          `${e.stream} ${nameOf(e.stream)} ${e.kind} ${e.actor} ${e.reason}`.toLowerCase().includes(search));
+      const head = await ledger.head();
+      let before = request.before === null ? head.position + 1n : BigInt(request.before);
+      if (before > head.position + 1n) before = head.position + 1n;
+      const stopAt = before > SCAN_EVENTS_MAX ? before - SCAN_EVENTS_MAX : 1n;
+      const rows: AuditRow[] = [];
+      while (before > stopAt && rows.length < request.limit) {
+        const from = before - CHUNK_EVENTS > stopAt ? before - CHUNK_EVENTS : stopAt;
+        const chunk = await ledger.read(from, Number(before - from));
+        for (const event of [...chunk].reverse()) {
+          before = event.position;
+          if (fits(event)) rows.push(rowOf(event, nameOf(event.stream)));
+          if (rows.length >= request.limit) break;
+        }
+        if (chunk.length === 0) before = from;
+      }
+      return { rows, next: before > 1n ? String(before) : null };
+    },
+  };
+}

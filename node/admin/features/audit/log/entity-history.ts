@@ -1,0 +1,102 @@
+/** The history of one certificate, key, person, rule or operator: the events that are about it. */
+
+import { stringify } from 'yaml';
+import type { StoredEvent } from '#consensus/event-log.ts';
+import { credentialsStream } from '#domain/admin/operators/credentials.ts';
+import { operatorStream } from '#domain/admin/operators/operator.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import { certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { anchorStream } from '#domain/pki/certificates/trust-anchor.ts';
+import { exportStream } from '#domain/pki/keys/key-export.ts';
+import { keyStream } from '#domain/pki/keys/key-record.ts';
+import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
+import { deputyStream } from '#domain/users/deputy.ts';
+import { personStream } from '#domain/users/person.ts';
+import { findCertificate } from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { RuleChange, Thing } from './audit-types.ts';
+
+interface Happened {
+  readonly event: StoredEvent;
+  readonly rule: RuleChange | null;
+}
+
+/** Oldest first; none of what the log has never known. */
+export async function historyOf(
+  ledger: Pick<LedgerPort, 'readStream'>,
+  models: ReadModels,
+  thing: Thing,
+): Promise<Happened[]> {
+  const events: StoredEvent[] = [];
+  for (const stream of new Set(streamsOf(models, thing))) events.push(...(await ledger.readStream(stream)));
+  events.sort((a, b) => Number(a.position - b.position));
+  return thing.of === 'rule' ? ruleChanges(events, thing.id) : events.map((event) => ({ event, rule: null }));
+}
+
+function streamsOf(models: ReadModels, { of, id, organisation }: Thing): string[] {
+  switch (of) {
+    case 'certificate':
+    case 'key':
+      return keyStreams(models, id);
+    case 'person': {
+      const address = addressOf(id);
+      const keys = models.ownKeys.ofAddress(address).flatMap(({ facts }) => ofPrivateKey(facts.keyId));
+      const certificates = models.certificates
+        .ofAddress(address)
+        .map(({ facts }) => certificateStream(facts.sha256));
+      const openPgp = models.partnerKeys
+        .ofAddress(address)
+        .map(({ fingerprint }) => partnerKeyStream(fingerprint));
+      return [personStream(address), deputyStream(address), ...keys, ...certificates, ...openPgp];
+    }
+    case 'rule':
+      return [ruleBookStream(organisation ?? null)];
+    case 'operator':
+      return [operatorStream(id), credentialsStream(id)];
+  }
+}
+
+const ofPrivateKey = (keyId: string): string[] => [keyStream(keyId), exportStream(keyId)];
+
+/** `id`: `smime/<SHA-256>`, `openpgp/<fingerprint>`, or that of a private key. A certificate and its key have one history. */
+function keyStreams(models: ReadModels, id: string): string[] {
+  const bare = id.slice(id.indexOf('/') + 1);
+  const own = models.ownKeys.get(bare)?.facts;
+  if (own) {
+    const named = own.owner.kind === 'person' ? models.certificates.ofAddress(own.owner.address) : [];
+    const certified = named.filter(({ facts }) => facts.keyId === own.keyId);
+    return [...ofPrivateKey(own.keyId), ...certified.map(({ facts }) => certificateStream(facts.sha256))];
+  }
+  const keyIds = [
+    findCertificate(models, bare)?.facts.keyId ?? [],
+    models.ownKeys.allOfFingerprint(bare).map(({ facts }) => facts.keyId),
+  ].flat();
+  return [
+    certificateStream(bare),
+    anchorStream(bare),
+    partnerKeyStream(bare),
+    ...keyIds.flatMap(ofPrivateKey),
+  ];
+}
+
+/** The published books in which the rule of this name came, changed, moved or went. */
+function ruleChanges(events: readonly StoredEvent[], name: string): Happened[] {
+  const changes: Happened[] = [];
+  let last = { text: '', place: 0 };
+  for (const event of events) {
+    if (event.kind !== 'RuleBookPublished') continue;
+    const published = decodeEvent<RuleBookEvent>(ruleBookDecider, event);
+    const rules = 'book' in published ? published.book.rules : [];
+    const place = rules.findIndex((rule) => rule.name === name) + 1;
+    const text = place === 0 ? '' : stringify(rules[place - 1], { aliasDuplicateObjects: false });
+    if (text === last.text && place === last.place) continue;
+    const kind =
+      last.place === 0 ? 'added' : place === 0 ? 'removed' : text === last.text ? 'moved' : 'changed';
+    changes.push({ event, rule: { kind, place, before: last.text, after: text } });
+    last = { text, place };
+  }
+  return changes;
+}

@@ -1,0 +1,62 @@
+/**
+ * What the ports of a past moment are made of: its read models, its clock, and the log up to it. Everything else that the ports of
+ * the present have is closed, so a read of the past cannot write, fetch, or ask another process, whatever its adapter tries.
+ */
+import { join } from 'node:path';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ValidateClient } from '#node/pki/revocation/client.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+/** Never made: adapters that look at files or sockets of today find none. */
+const NO_FOLDER = 'past';
+
+export function pastSources<Sources extends PortParts>(
+  present: Sources,
+  models: ReadModels,
+  atMs: number,
+): Sources {
+  const open: Partial<PortParts> = {
+    settings: present.settings,
+    log: present.log,
+    layout: layoutOf(join(present.layout.root, NO_FOLDER)),
+    ledger: closedBut(logUntil(present.ledger, models.position)),
+    models,
+    past: { atMs, today: present.models },
+  };
+  const closed = Object.fromEntries(Object.keys(present).map((name) => [name, closedBut({})]));
+  return { ...closed, ...open, nowMs: () => atMs, validate: NOBODY_ASKED } as unknown as Sources;
+}
+
+/** Stands for any client: every call but those in `open` throws. */
+function closedBut<T>(open: object): T {
+  const refuse = (): never => {
+    throw new AdminRefusal('only-now', 'This is not in the log, so it is known for the present only.');
+  };
+  return new Proxy(refuse, {
+    get: (_, name) => (name === 'then' ? undefined : (Reflect.get(open, name) ?? closedBut({}))),
+  }) as T;
+}
+
+function logUntil(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read' | 'readStream' | 'head'> {
+  return {
+    read: async (from, limit) =>
+      from > end ? [] : ledger.read(from, Math.min(limit, Number(end - from) + 1)),
+    readStream: async (stream) => (await ledger.readStream(stream)).filter(({ position }) => position <= end),
+    async head() {
+      const [last] = await ledger.read(end, 1);
+      if (!last) throw new AdminRefusal('unknown', `The log has no position ${end}.`);
+      return { position: last.position, hash: last.hash, generation: last.generation };
+    },
+  };
+}
+
+/** What other authorities said at that time is not in the log. Rows of certificates that depend on it say so. */
+const NOBODY_ASKED: Omit<ValidateClient, 'close'> = {
+  revision: 0,
+  statusOf: async ({ path }) =>
+    path.slice(1).map(() => ({ kind: 'unknown', why: 'not asked for the past', nobodySays: true })),
+  issuersOf: async () => [],
+};

@@ -1,0 +1,112 @@
+/** Time travel: the ports of the management, built a second time over the log as it was (docs/development/adr/0017-time-travel.md). */
+
+import { LogFold } from '#node/admin/audit/log-fold.ts';
+import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';
+import { changesBetween } from '#node/admin/audit/past-state.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { textFile } from '#node/storage/ledger/text-file.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { shownDifference } from './difference-view.ts';
+import { type Folded, type Folding, KeptFolds } from './fold-cache.ts';
+import type { Difference, PastMoment, PastPort, PastReach } from './past-types.ts';
+
+const MOMENTS_MAX = 3; // Each takes as much memory as the read models of the present.
+const DIFFERENCES_MAX = 3; // Only the answer is kept: some megabytes at most.
+const PATIENCE_MS = 1000; // Then the page shows how far the fold is.
+
+interface BuiltPorts extends PastReach {
+  within(organisation: string): PastReach;
+  stop(): Promise<void>;
+}
+
+type Visited = PastMoment & { readonly built: BuiltPorts };
+
+type PastParts = Pick<PortParts, 'ledger' | 'layout'> & { readonly nowMs: () => number };
+
+export function pastPort(
+  parts: PastParts,
+  build: (models: ReadModels, atMs: number) => BuiltPorts,
+): PastPort & { stop(): Promise<void> } {
+  const moments = new KeptFolds<Visited>(MOMENTS_MAX);
+  const differences = new KeptFolds<Difference>(DIFFERENCES_MAX);
+  /** What is not over could still change. */
+  const isOver = (moment: Moment): moment is NonNullable<Moment> =>
+    moment !== null && (moment.atMs ?? 0) < parts.nowMs();
+
+  function visiting(at: string): [key: string, Folding<Visited>] {
+    const moment = readMoment(at);
+    if (!isOver(moment)) throw new MomentError('it is not in the past');
+    const visit = folding(parts, async (fold, dropTexts) => {
+      await fold.goOn(moment);
+      if (fold.atMs === null) throw new MomentError('the log begins later');
+      const atMs = moment.atMs ?? fold.atMs;
+      const built = build(fold.models, atMs);
+      const drop = (): Promise<void> => built.stop().finally(dropTexts);
+      return { value: { position: String(fold.models.position), atMs, built }, drop };
+    });
+    return [momentText(moment), visit];
+  }
+
+  async function fixed(text: string): Promise<Moment> {
+    const moment = readMoment(text);
+    return isOver(moment) ? moment : { position: (await parts.ledger.head()).position };
+  }
+
+  return {
+    moment: (at) =>
+      refusing(async () => {
+        const found = await moments.peek(...visiting(at), PATIENCE_MS);
+        if ('progress' in found) return { state: 'reading', ...found.progress };
+        return { state: 'ready', position: found.value.position, atMs: found.value.atMs };
+      }),
+    visit: (at, organisation, use) =>
+      refusing(() =>
+        moments.use(...visiting(at), ({ built }) =>
+          use(organisation === null ? built : built.within(organisation)),
+        ),
+      ),
+    difference: (first, second) =>
+      refusing(async () => {
+        const [from, to] = [await fixed(first), await fixed(second)];
+        const compare = folding(parts, async (fold, dropTexts) => {
+          const value = shownDifference(await changesBetween(fold, from, to));
+          dropTexts();
+          return { value, drop: async () => {} };
+        });
+        const until = momentText(to);
+        const found = await differences.peek(`${momentText(from)} ${until}`, compare, PATIENCE_MS);
+        return 'progress' in found
+          ? { state: 'reading', ...found.progress, until }
+          : { state: 'ready', ...found.value, until };
+      }),
+    async stop() {
+      await Promise.all([moments.stop(), differences.stop()]);
+    },
+  };
+}
+
+/** With a new fold, whose certificates lie in a file without a name until `dropTexts`. */
+function folding<T>(
+  { ledger, layout }: PastParts,
+  use: (fold: LogFold, dropTexts: () => void) => Promise<Folded<T>>,
+): Folding<T> {
+  return (tell) => {
+    const texts = textFile(layout.modelTexts, { keeps: false });
+    const dropTexts = (): void => texts.restore(null);
+    return use(new LogFold(ledger, texts, tell), dropTexts).catch((error: Error) => {
+      dropTexts();
+      throw error;
+    });
+  };
+}
+
+async function refusing<T>(ask: () => Promise<T>): Promise<T> {
+  try {
+    return await ask();
+  } catch (error) {
+    if (error instanceof MomentError)
+      throw new AdminRefusal('no-such-moment', `There is no such moment: ${error.message}.`);
+    throw error instanceof AdminRefusal ? error : unavailable(error as Error);
+  }
+}

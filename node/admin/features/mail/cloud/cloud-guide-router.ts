@@ -1,0 +1,49 @@
+/** Procedures that help to connect a mail server in the cloud. */
+import { z } from 'zod';
+import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
+import { secret } from '#node/admin/server/api/procedure-meta.ts';
+import { change, line, read, router } from '#node/admin/server/api/trpc.ts';
+import { CLOUD_SCRIPTS, type CloudGuidePort } from './cloud-guide-types.ts';
+import { TEST_MAILS } from './test-message.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly cloudGuide: CloudGuidePort;
+  }
+}
+
+const name = line(40);
+
+export const cloudGuideProcedures = router({
+  get: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ name }))
+    .query(({ ctx, input }) => ctx.ports.cloudGuide.get(input)),
+
+  usualHosts: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ kind: z.enum(CLOUD_KINDS), domain: line(253) }))
+    .query(({ ctx, input }) => ctx.ports.cloudGuide.usualHosts(input)),
+
+  // They change nothing, but what they answer is secret and belongs into no cache.
+  script: change({
+    access: 'mail-flow',
+    scope: 'gateway',
+    discloses: secret('name', 'what'),
+    dangerous: true,
+  })
+    .input(z.strictObject({ name, what: z.enum(CLOUD_SCRIPTS) }))
+    .mutation(({ ctx, input }) => ctx.ports.cloudGuide.script(input)),
+  googleSteps: change({ access: 'mail-flow', scope: 'gateway', discloses: secret('name'), dangerous: true })
+    .input(z.strictObject({ name }))
+    .mutation(({ ctx, input }) => ctx.ports.cloudGuide.googleSteps(input)),
+
+  find: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        name,
+        test: z.enum(TEST_MAILS),
+        address: line(320),
+        sinceMs: z.number().int().nonnegative(),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.cloudGuide.find(input)),
+});

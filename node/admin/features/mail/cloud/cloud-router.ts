@@ -1,0 +1,72 @@
+/** Procedures about mail servers in clouds. */
+import { z } from 'zod';
+import { WORD_USES } from '#domain/mail/cloud/cloud-server.ts';
+import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
+import { secret } from '#node/admin/server/api/procedure-meta.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import type { CloudPort } from './cloud-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly cloud: CloudPort;
+  }
+}
+
+const PEM_CHARS_MAX = 100_000; // A chain of a few certificates and a key.
+
+const name = line(40);
+const word = z.strictObject({ name, use: z.enum(WORD_USES), reason });
+
+export const cloudProcedures = router({
+  list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.cloud.list(),
+  ),
+
+  add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, settings: cloudSettingsSchema, reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.cloud.add)),
+
+  change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, settings: cloudSettingsSchema, reason }))
+    .mutation(forwardTo((ports) => ports.cloud.change)),
+
+  remove: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, reason }))
+    .mutation(forwardTo((ports) => ports.cloud.remove)),
+
+  changeWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(word)
+    .mutation(forwardTo((ports) => ports.cloud.changeWord)),
+  dropOldWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(word)
+    .mutation(forwardTo((ports) => ports.cloud.dropOldWord)),
+
+  setCertificate: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, pem: z.string().max(PEM_CHARS_MAX), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.cloud.setCertificate)),
+
+  switchReturn: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, on: z.boolean(), reason }))
+    .mutation(forwardTo((ports) => ports.cloud.switchReturn)),
+
+  // It changes nothing, but what it answers is secret and belongs into no cache.
+  words: change({ access: 'mail-flow', scope: 'gateway', discloses: secret('name'), dangerous: true })
+    .input(z.strictObject({ name }))
+    .mutation(({ ctx, input }) => ctx.ports.cloud.words(input)),
+
+  sendBounce: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, test: z.enum(['bounce-in', 'bounce-out']), address: line(320) }))
+    .mutation(({ ctx, input }) => ctx.ports.cloud.sendBounce(input, actorOf(ctx, ''))),
+  checkArrival: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name }))
+    .mutation(({ ctx, input }) => ctx.ports.cloud.checkArrival(input, actorOf(ctx, ''))),
+});

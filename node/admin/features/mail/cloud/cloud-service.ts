@@ -1,0 +1,117 @@
+/** Mail servers in clouds for the management: from the read model; changes by their decider, secrets by way of `keys`. */
+import { createHash, randomInt } from 'node:crypto';
+import {
+  type CloudServerCommand,
+  type CloudWord,
+  cloudServerDecider,
+  cloudServerStream,
+  WORD_USES,
+  type WordUse,
+  whyNoReturn,
+} from '#domain/mail/cloud/cloud-server.ts';
+import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
+import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import type { NamedCloudServer } from '#projections/cloud-servers.ts';
+import type { CloudPort, CloudServerRow } from './cloud-types.ts';
+import { readIdentity } from './read-identity.ts';
+
+/** Of one kind of letter, and without signs: Exchange Online compares whole words, whatever their case. */
+const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
+const WORD_CHARS = 32; // 165 bits.
+
+export type CloudTests = Pick<CloudPort, 'sendBounce' | 'checkArrival'>;
+
+export function cloudPort(parts: PortParts, tests: CloudTests): CloudPort {
+  const { models, keys } = parts;
+
+  const known = (name: string): NamedCloudServer => {
+    const found = models.cloudServers.get(name);
+    if (!found) throw new AdminRefusal('unknown', 'There is no mail server in the cloud of this name.');
+    return found;
+  };
+  const sealed = (secret: string): Promise<string> =>
+    keys
+      .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
+      .catch((error: Error) => {
+        throw unavailable(error);
+      });
+  const opened = async (token: string): Promise<string> => {
+    const data = await keys.openToken({ purpose: 'server-password', token }).catch((error: Error) => {
+      throw unavailable(error);
+    });
+    return Buffer.from(data).toString('utf8');
+  };
+
+  async function newWord(): Promise<CloudWord> {
+    const word = Array.from({ length: WORD_CHARS }, () => LETTERS[randomInt(LETTERS.length)]).join('');
+    return { digest: createHash('sha256').update(word).digest('base64url'), sealed: await sealed(word) };
+  }
+
+  /** A password is never sent to another server than the one that it was typed for. */
+  async function withPassword(settings: CloudSettings, before: CloudSettings | null): Promise<CloudSettings> {
+    const { user, relayHost } = settings;
+    if (user === null) return settings;
+    if (user.password !== '')
+      return { ...settings, user: { ...user, password: await sealed(user.password) } };
+    if (before?.user?.name === user.name && before.relayHost === relayHost)
+      return { ...settings, user: before.user };
+    throw new AdminRefusal('not-allowed', 'Enter the password of this user, too.');
+  }
+
+  const send = async (name: string, command: CloudServerCommand, by: Actor): Promise<void> => {
+    await perform(parts, cloudServerDecider, cloudServerStream(name), command, by);
+  };
+
+  return {
+    checkArrival: tests.checkArrival,
+    async sendBounce(request, by) {
+      const said = await tests.sendBounce(request, by);
+      return said.taken ? said : { ...said, hint: hintOf(said.answer) };
+    },
+    list: async () => models.cloudServers.all().map(rowOf),
+    async add({ name, settings }, by) {
+      const entries = WORD_USES.map(async (use) => [use, await newWord()] as const);
+      const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudWord>;
+      const whole = await withPassword(settings, null);
+      await send(name, { type: 'AddCloudServer', name, settings: whole, words, at: by.atMs }, by);
+    },
+    async change({ name, settings }, by) {
+      const whole = await withPassword(settings, known(name).settings);
+      await send(name, { type: 'ChangeCloudServer', settings: whole, at: by.atMs }, by);
+    },
+    remove: ({ name }, by) => send(name, { type: 'RemoveCloudServer', at: by.atMs }, by),
+    changeWord: async ({ name, use }, by) =>
+      send(name, { type: 'ChangeCloudWord', use, word: await newWord(), at: by.atMs }, by),
+    dropOldWord: ({ name, use }, by) => send(name, { type: 'DropOldCloudWord', use, at: by.atMs }, by),
+    async setCertificate({ name, pem }, by) {
+      const identity = readIdentity(pem);
+      const certificate = { ...identity, key: await sealed(identity.key) };
+      await send(name, { type: 'SetCloudCertificate', certificate, at: by.atMs }, by);
+    },
+    switchReturn: ({ name, on }, by) => send(name, { type: 'SwitchCloudReturn', on, at: by.atMs }, by),
+    async words({ name }) {
+      const { words } = known(name);
+      const entries = WORD_USES.map(async (use) => {
+        const word = words[use]?.now;
+        return [use, word ? await opened(word.sealed) : ''] as const;
+      });
+      return Object.fromEntries(await Promise.all(entries)) as Record<WordUse, string>;
+    },
+  };
+}
+
+function rowOf(server: NamedCloudServer): CloudServerRow {
+  const { name, settings, certificate, passed, returns, words } = server;
+  const { user } = settings;
+  return {
+    name,
+    settings: { ...settings, user: user && { ...user, password: '' } },
+    certificate: certificate && { names: certificate.names, notAfterMs: certificate.notAfterMs },
+    passed,
+    returns,
+    whyNoReturn: whyNoReturn(server),
+    oldWords: WORD_USES.filter((use) => words[use]?.before),
+  };
+}

@@ -1,0 +1,71 @@
+/** Procedures about who may connect and what they may say. */
+import { z } from 'zod';
+import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { DoorPort } from './connection-rules-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly door: DoorPort;
+  }
+}
+
+const SOURCE_CHARS_MAX = 2_000_000;
+const source = z.string().max(SOURCE_CHARS_MAX);
+const { shape } = receiveLimitsSchema;
+const ip = z.union([z.ipv4(), z.ipv6()], 'an IP address');
+
+export const doorProcedures = router({
+  state: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.door.state(),
+  ),
+
+  setRules: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing', storesResponse: true })
+    .input(
+      z.strictObject({
+        source,
+        version: z.number().int().nonnegative().optional(),
+        dryRun: z.boolean().optional(),
+        anyway: z.boolean().optional(),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.door.setRules)),
+
+  setLimits: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        limits: z.strictObject({
+          sizeBytesMax: shape.sizeBytesMax.nullable(),
+          recipientsMax: shape.recipientsMax.nullable(),
+          connectionsMax: shape.connectionsMax.nullable(),
+          connectionsPerPeerMax: shape.connectionsPerPeerMax.nullable(),
+          idleTimeoutMs: shape.idleTimeoutMs.nullable(),
+          receivedLinesMax: shape.receivedLinesMax.nullable(),
+          dns: shape.dns.nullable(),
+          sessionLog: shape.sessionLog.nullable(),
+        }),
+        reason,
+      }),
+    )
+    .mutation(({ ctx, input }) => ctx.ports.door.setLimits(input.limits, actorOf(ctx, input.reason))),
+
+  explain: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        peer: ip,
+        listener: line(200).optional(),
+        localAddress: ip.optional(),
+        localPort: z.number().int().min(1).max(65_535).optional(),
+        sender: line(320).optional(),
+        recipient: line(320).optional(),
+        isSecure: z.boolean().optional(),
+        source: source.optional(),
+      }),
+    )
+    .mutation(({ ctx, input }) => ctx.ports.door.explain(input)),
+
+  refused: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.door.refused(),
+  ),
+});

@@ -1,0 +1,42 @@
+/** Procedures about the try-out's mailbox; outside the try-out there is none. */
+import { TRPCError } from '@trpc/server';
+import { z } from 'zod';
+import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { change, read, router } from '#node/admin/server/api/trpc.ts';
+import type { MailboxPort } from './mailbox-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    /** null outside the try-out. */
+    readonly mailbox: MailboxPort | null;
+  }
+}
+
+const id = z.string().min(1).max(200);
+
+function mailboxOf(ctx: AdminContext): MailboxPort {
+  if (ctx.ports.mailbox) return ctx.ports.mailbox;
+  throw new TRPCError({ code: 'NOT_FOUND', message: 'the mailbox exists only in the try-out' });
+}
+
+export const mailboxProcedures = router({
+  list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    mailboxOf(ctx).list(),
+  ),
+  get: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ id }))
+    .query(async ({ ctx, input }) => {
+      const found = await mailboxOf(ctx).get(input.id);
+      if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such mail' });
+      return found;
+    }),
+  sendSample: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ technology: z.enum(['smime', 'openpgp']) }))
+    .mutation(({ ctx, input }) => mailboxOf(ctx).sendSample(input)),
+  answerEncrypted: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ id }))
+    .mutation(({ ctx, input }) => mailboxOf(ctx).answerEncrypted(input)),
+  clear: change({ access: 'system', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
+    mailboxOf(ctx).clear(),
+  ),
+});

@@ -1,0 +1,108 @@
+/** Devices and relays of the management: from the read model, changed by their decider. */
+import { X509Certificate } from 'node:crypto';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { type DeviceCommand, deviceDecider, deviceStream } from '#domain/mail/devices/device.ts';
+import type { DeviceSettings } from '#domain/mail/devices/device-settings.ts';
+import { readablePassword } from '#node/admin/features/access/operators/password.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { metaOf, type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { deviceMarksPath } from '#node/mail/receive/devices/device-access.ts';
+import { marksIn } from '#node/mail/receive/devices/device-activity.ts';
+import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
+import { verifierText } from '#node/platform/auth/scram.ts';
+import { isRange } from '#node/platform/config/written-settings.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import type { DevicesPort } from './devices-types.ts';
+
+export function devicesPort(parts: PortParts): DevicesPort {
+  const { models, settings, layout, ledger, keys } = parts;
+  const send = async (name: string, command: DeviceCommand, by: Actor): Promise<void> => {
+    await perform(parts, deviceDecider, deviceStream(name), command, by);
+  };
+  const known = (name: string) => {
+    const device = models.devices.get(name);
+    if (!device) throw new AdminRefusal('unknown', 'There is no device of this name.');
+    return device;
+  };
+  return {
+    async state() {
+      const marks = marksIn(readTextIfExists(deviceMarksPath(layout)));
+      const { submission } = settings.receive;
+      const portOf = (port: number | 'none'): number | null => (port === 'none' ? null : port);
+      return {
+        devices: models.devices.all().map((device) => ({
+          name: device.name,
+          settings: device.settings,
+          isOn: device.isOn,
+          passwords: device.passwords.map(({ setAt, untilMs }) => ({ setAtMs: setAt, untilMs })),
+          certificates: device.certificates,
+          last: marks?.devices[device.name] ?? null,
+        })),
+        refused: marks?.refused.toReversed() ?? [],
+        door: submission
+          ? { host: settings.hostname, port: portOf(submission.port), tlsPort: portOf(submission.tlsPort) }
+          : null,
+      };
+    },
+    add: async ({ name, settings: wanted }, by) =>
+      send(name, { type: 'AddDevice', name, settings: withRanges(wanted), at: by.atMs }, by),
+    change: async ({ name, settings: wanted }, by) =>
+      send(name, { type: 'ChangeDevice', settings: withRanges(wanted), at: by.atMs }, by),
+    async newPassword({ name, oldForHours }, by) {
+      const [present] = known(name).passwords;
+      const password = readablePassword();
+      const verifier = await verifierText(password, present?.verifier ?? null);
+      const oldUntilMs = oldForHours === 0 ? null : by.atMs + oldForHours * HOUR_MS;
+      await send(name, { type: 'SetDevicePassword', verifier, oldUntilMs, at: by.atMs }, by);
+      return { password };
+    },
+    dropPasswords: ({ name }, by) => send(name, { type: 'DropDevicePasswords', at: by.atMs }, by),
+    async issueCertificate({ name }, by) {
+      const host = `${known(name)
+        .name.replace(/[^a-z0-9]+/g, '-')
+        .replace(/-$/, '')}.devices.${settings.hostname}`;
+      const issued = await issueDeviceCertificate({ ledger, keys }, host, metaOf(by)).catch(
+        (error: Error) => {
+          throw unavailable(error);
+        },
+      );
+      if (!issued) throw new AdminRefusal('unavailable', 'The gateway has no authority of its own yet.');
+      const { sha256, ...identity } = issued;
+      const trust = { ...by, requestId: `${by.requestId} trust` };
+      const certificate = { by: 'fingerprint', sha256 } as const;
+      await send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, trust);
+      return identity;
+    },
+    trustCertificate: ({ name, certificate: given }, by) => {
+      const certificate = { by: 'fingerprint', sha256: fingerprintOf(given) } as const;
+      return send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, by);
+    },
+    trustName: ({ name, host, authority }, by) => {
+      const pem = authority === null ? 'public' : certificateIn(authority).toString().trim();
+      const certificate = { by: 'name', name: host, authority: pem } as const;
+      return send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, by);
+    },
+    distrust: ({ name, certificate }, by) =>
+      send(name, { type: 'DistrustDeviceCertificate', certificate, at: by.atMs }, by),
+    switch: ({ name, on }, by) => send(name, { type: 'SwitchDevice', on, at: by.atMs }, by),
+    remove: ({ name }, by) => send(name, { type: 'RemoveDevice', at: by.atMs }, by),
+  };
+}
+
+function withRanges(settings: DeviceSettings): DeviceSettings {
+  const wrong = settings.peers.find((range) => !isRange(range));
+  if (wrong === undefined) return settings;
+  throw new AdminRefusal('malformed', `${wrong} is not an IP address or a range such as 192.0.2.0/24.`);
+}
+
+/** Also of a file with several: the first is the device's own. */
+const fingerprintOf = (given: string): string =>
+  given.includes('-----BEGIN') ? certificateIn(given).fingerprint256 : given;
+
+function certificateIn(pem: string): X509Certificate {
+  try {
+    return new X509Certificate(pem);
+  } catch {
+    throw new AdminRefusal('malformed', 'This is not a certificate (PEM).');
+  }
+}

@@ -1,0 +1,50 @@
+/** Procedures about DKIM keys of mail domains, and about the checks of mail from outside. */
+import { z } from 'zod';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { DkimPort } from './dkim-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly dkim: DkimPort;
+  }
+}
+
+const domain = line(253).min(3);
+const name = line(63).min(1);
+
+export const dkimProcedures = router({
+  state: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.dkim.state(),
+  ),
+
+  make: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, reason }))
+    .mutation(forwardTo((ports) => ports.dkim.make)),
+
+  look: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ domain, name }))
+    .mutation(({ ctx, input }) => ctx.ports.dkim.look(input)),
+
+  use: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, name, unchecked: z.boolean().optional(), reason }))
+    .mutation(forwardTo((ports) => ports.dkim.use)),
+
+  stop: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, reason }))
+    .mutation(forwardTo((ports) => ports.dkim.stop)),
+
+  revoke: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, name, reason }))
+    .mutation(forwardTo((ports) => ports.dkim.revoke)),
+
+  chooseChecks: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        listeners: z.union([z.literal('all'), z.array(line(100).min(1)).max(100)]),
+        seals: z.boolean(),
+        sealer: domain.nullable(),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.dkim.chooseChecks)),
+});

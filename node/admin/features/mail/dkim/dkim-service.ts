@@ -1,0 +1,171 @@
+/** DKIM keys for the management: made in `keys`, recorded by their decider, looked for in DNS through `fetch`. */
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { type DkimKey, type DkimKeys, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
+import { dkimName, dkimRecord, judgeRecord, zoneText } from '#domain/mail/dkim/dkim-record.ts';
+import { MAIL_CHECKS_STREAM, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
+import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  metaOf,
+  type PortParts,
+  perform,
+  refusal,
+  seen,
+  unavailable,
+} from '#node/admin/server/api/service-deps.ts';
+import { generateKey } from '#node/pki/ca/generate-key.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { appendSurely, draftOf } from '#node/storage/ledger/execute.ts';
+import type { DkimKeysRow, DkimPort, FoundRecord } from './dkim-types.ts';
+
+const DNS_MS = 10_000;
+/** As long as mails are tried again, and some days for servers that check late. */
+const RECORD_STAYS_MS = 14 * 86_400_000;
+
+/** RFC 8301 §3.2: 2048 bits; longer keys do not fit into one DNS answer everywhere. */
+const KINDS: readonly { algorithm: DkimKey['algorithm']; suffix: string; key: KeyAlgorithm }[] = [
+  { algorithm: 'rsa-sha256', suffix: '', key: { type: 'rsa', bits: 2048 } },
+  { algorithm: 'ed25519-sha256', suffix: '-ed', key: { type: 'ed25519' } },
+];
+
+interface Parts extends PortParts {
+  readonly fetch: Pick<FetchPort, 'dnsRecords'>;
+}
+
+export function dkimPort(parts: Parts): DkimPort {
+  const { models, settings, fetch } = parts;
+  const { dkim, people } = models;
+
+  const keysOf = (domain: string, name: string): DkimKeys => {
+    const found = dkim.of(domain).find((one) => one.name === name);
+    if (!found) throw new AdminRefusal('unknown', 'There are no such DKIM keys.');
+    return found;
+  };
+
+  async function look(domain: string, { keys }: DkimKeys): Promise<FoundRecord[]> {
+    return Promise.all(
+      keys.map(async (key): Promise<FoundRecord> => {
+        const name = dkimName(key.selector, domain);
+        const end = await fetch.dnsRecords({ name, type: 'TXT', timeoutMs: DNS_MS, fresh: true });
+        if (end.kind === 'none') return { name, found: 'missing' };
+        if (end.kind !== 'ok') return { name, found: 'unknown' };
+        const texts = (end.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
+        return { name, found: judgeRecord(texts, key) };
+      }),
+    );
+  }
+
+  return {
+    async state() {
+      const domains = [...people.domains()].map(({ domain }) => domain).sort();
+      return {
+        domains: domains.map((domain) => ({
+          domain,
+          keys: dkim.of(domain).map((keys) => rowOf(domain, keys)),
+        })),
+        checks: dkim.checks,
+        listeners: settings.receive.listeners
+          .filter(({ zone }) => zone === 'outside')
+          .map(({ name }) => name),
+        resultsName: settings.hostname,
+      };
+    },
+    async make(request, by) {
+      const domain = domainOf(request.domain);
+      if (people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
+      const name = `sealgate${dkim.of(domain).length + 1}`;
+      await makeKeys(parts, domain, name, by).catch((error: Error) => {
+        throw unavailable(error);
+      });
+      await seen(parts);
+      return rowOf(domain, keysOf(domain, name));
+    },
+    look: async ({ domain, name }) => look(domainOf(domain), keysOf(domainOf(domain), name)),
+    async use({ domain: typed, name, unchecked = false }, by) {
+      const domain = domainOf(typed);
+      const keys = keysOf(domain, name);
+      const bad = unchecked ? [] : (await look(domain, keys)).filter(({ found }) => found !== 'ours');
+      if (keys.status !== 'revoked' && bad.length > 0) {
+        const why = bad.map((one) => `${one.name}: ${WHY_NOT[one.found]}`).join('; ');
+        throw new AdminRefusal('not-allowed', `DNS does not have the records of these keys yet. ${why}.`);
+      }
+      const command = { type: 'SignWithDkimKeys', name, at: by.atMs } as const;
+      await perform(parts, dkimDecider, dkimStream(domain), command, by);
+    },
+    async stop({ domain }, by) {
+      const command = { type: 'StopDkimSigning', at: by.atMs } as const;
+      await perform(parts, dkimDecider, dkimStream(domainOf(domain)), command, by);
+    },
+    async revoke({ domain: typed, name }, by) {
+      const domain = domainOf(typed);
+      const command = { type: 'RevokeDkimKeys', name, at: by.atMs } as const;
+      await perform(parts, dkimDecider, dkimStream(domain), command, by);
+      return rowOf(domain, keysOf(domain, name));
+    },
+    async chooseChecks({ listeners, seals, sealer }, by) {
+      const domain = sealer === null ? null : domainOf(sealer);
+      if (domain !== null && people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
+      const known = settings.receive.listeners.map(({ name }) => name);
+      if (listeners !== 'all' && !listeners.every((name) => known.includes(name))) {
+        throw new AdminRefusal('unknown', `There is no such listener. There are: ${known.join(', ')}.`);
+      }
+      const command = { type: 'ChooseMailChecks', listeners, seals, sealer: domain, at: by.atMs } as const;
+      await perform(parts, mailChecksDecider, MAIL_CHECKS_STREAM, command, by);
+    },
+  };
+}
+
+const WHY_NOT: Readonly<Record<FoundRecord['found'], string>> = {
+  ours: 'there',
+  missing: 'there is none',
+  revoked: 'it says that the key is revoked',
+  another: 'it has another key',
+  several: 'there are several',
+  unknown: 'DNS does not answer',
+};
+
+/** The private keys and what they are for, recorded in one step. */
+async function makeKeys(parts: Parts, domain: string, name: string, by: Actor): Promise<void> {
+  const owner = { kind: 'authority', id: `dkim-${domain}` } as const;
+  const meta = metaOf(by);
+  const made = await Promise.all(
+    KINDS.map(async ({ algorithm, suffix, key }, index) => {
+      const { keyId, publicKey, draft } = await generateKey(parts, key, owner, 'sign', meta);
+      const facts: DkimKey = {
+        algorithm,
+        selector: `${name}${suffix}`,
+        keyId,
+        publicKey: toBase64Url(publicKey),
+      };
+      return { draft: draft(index), facts };
+    }),
+  );
+  const stream = dkimStream(domain);
+  const stored = await parts.ledger.readStream(stream);
+  const command = { type: 'MakeDkimKeys', name, keys: made.map(({ facts }) => facts), at: by.atMs } as const;
+  const decision = dkimDecider.decide(command, foldStream(dkimDecider, stored));
+  if (decision.kind === 'refused') throw refusal(decision.refusal);
+  const events = decision.events.map((event, index) =>
+    draftOf(dkimDecider, stream, event, meta, made.length + index),
+  );
+  await appendSurely(parts.ledger, [...made.map(({ draft }) => draft), ...events], {
+    stream,
+    version: stored.length,
+  });
+}
+
+function rowOf(domain: string, { name, status, since, keys }: DkimKeys): DkimKeysRow {
+  return {
+    name,
+    status,
+    sinceMs: since,
+    records: keys.map((key) => {
+      const text = dkimRecord(key, status === 'revoked');
+      const host = dkimName(key.selector, domain);
+      return { name: host, text, zoneLine: `${host}. 3600 IN TXT ${zoneText(text)}` };
+    }),
+    recordsUntilMs: status === 'former' ? since + RECORD_STAYS_MS : null,
+  };
+}

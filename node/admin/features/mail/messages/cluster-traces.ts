@@ -1,0 +1,214 @@
+/**
+ * One search in the traces of all gateways: rows merged by time, each with the gateways it was on, and which gateways gave
+ * no answer.
+ *
+ * A mail that was taken over is in the journals of two gateways, so its rows are made of what all know of it: each
+ * gateway first names the mails that fit, then all are asked what they know of those. A page ends where the first
+ * gateway's page ends; a mail has its place at the earliest moment at which a gateway finds it, so that one page shows it.
+ */
+
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { idOf, momentOf, traceOf } from './build-trace.ts';
+import { type PlainAnswer, plainAnswer } from './explain-outcome.ts';
+import { type FlowQuestion, type FlowRow, flowRows } from './flow-steps.ts';
+import { type TimelineEntry, timelineOf } from './timeline.ts';
+import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';
+import { mergedParts } from './trace-parts.ts';
+import { directionOf } from './trace-postings.ts';
+import type { TraceAnswerSource, TraceQuestion } from './trace-query.ts';
+import { type MailParts, NO_PARTS } from './trace-records.ts';
+import { foundByTerms, isInTime, type TraceSearch } from './trace-search.ts';
+import { termsOf } from './trace-terms.ts';
+
+/** A gateway that a mail was on. */
+export interface TraceOrigin {
+  readonly name: string;
+  /** It gave no answer: this is from the copy on another one. */
+  readonly isCopy: boolean;
+}
+
+/** A gateway that gave no answer. */
+export interface SilentGateway {
+  readonly name: string;
+  /** Its mails are found all the same, as far as they were copied. */
+  readonly hasCopy: boolean;
+}
+
+interface Origins {
+  /** Empty on a gateway on its own. */
+  readonly gateways: readonly TraceOrigin[];
+}
+
+export interface MailPage {
+  readonly rows: readonly (MailRow & Origins)[];
+  readonly next: string | null;
+  readonly silent: readonly SilentGateway[];
+}
+
+interface Told {
+  readonly timeline: readonly TimelineEntry[];
+  /** Why it left as it did: of each recipient of the decision, in its order. */
+  readonly answers: readonly PlainAnswer[];
+}
+
+export interface MailStory {
+  readonly mail: (MailTrace & Origins & Told) | null;
+  readonly silent: readonly SilentGateway[];
+}
+
+export interface MailFlow {
+  readonly stepMs: number;
+  readonly rows: readonly FlowRow[];
+  /** The gateways whose mails are missing in it. */
+  readonly silent: readonly string[];
+}
+
+export interface AllTraces {
+  search(request: TraceSearch): Promise<MailPage>;
+  get(spoolId: string): Promise<MailStory>;
+  flow(question: FlowQuestion): Promise<MailFlow>;
+}
+
+/** What one gateway answered; null: nothing, in the time it had. */
+export interface GatewayAnswer {
+  readonly node: string;
+  readonly name: string;
+  readonly sources: readonly TraceAnswerSource[] | null;
+}
+
+/**
+ * Asks this gateway and all others, within a bounded time: `withinMs` for what takes longer than a look into an index. One
+ * answer alone: a gateway on its own.
+ */
+export type AskGateways = (question: TraceQuestion, withinMs?: number) => Promise<readonly GatewayAnswer[]>;
+
+interface Source {
+  readonly origin: TraceOrigin;
+  readonly answer: TraceAnswerSource;
+}
+
+/** For a reader who does not see everything. */
+export interface TraceView {
+  /** What he sees of a mail; null: nothing. */
+  of(mail: MailParts): MailParts | null;
+  isFoundBy(request: TraceSearch, spoolId: string, seen: MailParts): boolean;
+}
+
+const WHOLE: TraceView = { of: (mail) => mail, isFoundBy: () => true };
+
+/** Of all mails: it knows no organisations. */
+async function flowOf(ask: AskGateways, question: FlowQuestion): Promise<MailFlow> {
+  const answers = (await ask(question)).map(({ name, sources }) => ({ name, steps: sources?.[0]?.flow }));
+  return {
+    stepMs: question.stepHours * HOUR_MS,
+    rows: flowRows(
+      question,
+      answers.map(({ steps = [] }) => steps),
+    ),
+    silent: answers.filter(({ steps }) => steps === undefined).map(({ name }) => name),
+  };
+}
+
+async function searchAll(ask: AskGateways, view: TraceView, request: TraceSearch): Promise<MailPage> {
+  const { compare } = directionOf(request);
+  const { before, limit, state } = request;
+  const found = chosen(await ask({ ask: 'find', ...request }));
+  const moments = [...new Set(found.sources.flatMap(({ answer }) => answer.moments))].sort(compare);
+  const ends = found.sources.flatMap(({ answer }) => answer.next ?? []);
+  const last = moments[limit - 1];
+  if (moments.length > limit && last !== undefined) ends.push(last);
+  const [end = null] = ends.sort(compare);
+  const isHere = (moment: string): boolean =>
+    (end === null || compare(moment, end) <= 0) && (before === null || compare(moment, before) > 0);
+  const named = Map.groupBy(moments.filter(isHere), idOf);
+  if (named.size === 0) return { rows: [], next: end, silent: found.silent };
+  const known = chosen(await ask({ ask: 'parts', spoolIds: [...named.keys()] }));
+  const rows = [...named].flatMap(([id, here]) => {
+    const { parts, gateways, each } = told(known, id);
+    const [moment = ''] = [...here, ...(each.length > 1 ? foundAt(request, id, each) : [])].sort();
+    const seen = each.length === 0 ? null : view.of(parts);
+    if (seen === null || !view.isFoundBy(request, id, seen)) return [];
+    const row = rowOf(traceOf(id, seen));
+    const fits = state === null || row.state === state;
+    return isHere(moment) && fits ? [{ moment, row: { ...row, gateways } }] : [];
+  });
+  rows.sort((a, b) => compare(a.moment, b.moment));
+  // A gateway of an earlier version may understand the second question only.
+  const silent = joinedSilent([...known.silent, ...found.silent]);
+  return { rows: rows.map(({ row }) => row), next: end, silent };
+}
+
+/** The moments at which the search finds a mail, by what each gateway knows of it. */
+function foundAt(request: TraceSearch, spoolId: string, each: readonly MailParts[]): string[] {
+  return each
+    .filter((parts) => foundByTerms(request, spoolId, termsOf(parts)))
+    .map((parts) => momentOf(parts, spoolId))
+    .filter((moment) => isInTime(request, moment));
+}
+
+/** Of several answers each gateway once; it has a copy when it had one each time. */
+export const joinedSilent = (all: readonly SilentGateway[]): SilentGateway[] =>
+  [...Map.groupBy(all, ({ name }) => name)].map(([name, same]) => ({
+    name,
+    hasCopy: same.every(({ hasCopy }) => hasCopy),
+  }));
+
+export function allTraces(ask: AskGateways, view: TraceView = WHOLE): AllTraces {
+  return {
+    search: (request) => searchAll(ask, view, request),
+    flow: (question) => flowOf(ask, question),
+    async get(spoolId) {
+      const known = chosen(await ask({ ask: 'parts', spoolIds: [spoolId] }));
+      const { parts, gateways, each } = told(known, spoolId);
+      const seen = each.length > 0 ? view.of(parts) : null;
+      if (!seen) return { mail: null, silent: known.silent };
+      const mail = traceOf(spoolId, seen);
+      const answers = mail.decision?.recipients.map(plainAnswer) ?? [];
+      return { mail: { ...mail, timeline: timelineOf(seen), answers, gateways }, silent: known.silent };
+    },
+  };
+}
+
+interface Chosen {
+  readonly sources: readonly Source[];
+  readonly silent: readonly SilentGateway[];
+  readonly isAlone: boolean;
+}
+
+/** Of each gateway its own answer; of one that gave none, the copies that others have. */
+function chosen(answers: readonly GatewayAnswer[]): Chosen {
+  const sources: Source[] = [];
+  const copied = new Set<string>();
+  const names = new Map(answers.map(({ node, name }) => [node, name]));
+  const present = new Set(answers.filter((one) => one.sources !== null).map(({ node }) => node));
+  for (const { node, name, sources: told } of answers) {
+    for (const answer of told ?? []) {
+      const of = answer.of ?? node;
+      if (answer.of !== null && present.has(of)) continue;
+      if (answer.of !== null) copied.add(of);
+      // A gateway that was removed has no name any more.
+      const origin = { name: answer.of === null ? name : (names.get(of) ?? of), isCopy: answer.of !== null };
+      sources.push({ origin, answer });
+    }
+  }
+  const silent = answers
+    .filter((one) => one.sources === null)
+    .map(({ node, name }) => ({ name, hasCopy: copied.has(node) }));
+  return { sources, silent, isAlone: answers.length === 1 };
+}
+
+function told(
+  { sources, isAlone }: Chosen,
+  spoolId: string,
+): { parts: MailParts; gateways: TraceOrigin[]; each: MailParts[] } {
+  const each: MailParts[] = [];
+  const origins = new Map<string, TraceOrigin>();
+  for (const { origin, answer } of sources) {
+    const mail = answer.mails.find((one) => one.spoolId === spoolId);
+    if (!mail) continue;
+    each.push(mail.parts);
+    origins.set(origin.name, origin);
+  }
+  const gateways = isAlone ? [] : [...origins.values()];
+  return { parts: each.reduce(mergedParts, NO_PARTS), gateways, each };
+}

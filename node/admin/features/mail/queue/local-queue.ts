@@ -1,0 +1,385 @@
+/**
+ * The waiting mails of this gateway: the outgoing queue, listed from its journal, with commands as files that `send` obeys;
+ * and the mails that are spooled or held before it. A command is recorded before it is run, except one for a spooled message.
+ */
+import { domainQueueStream, type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
+import type { MailOutline } from '#domain/mail/mail-outline.ts';
+import type { HeldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { fitting, meantBy } from '#node/admin/server/api/short-id.ts';
+import type { HeldLooks } from '#node/mail/protect/quarantine/quarantine-client.ts';
+import { explainRoute, type RouteExplained } from '#node/mail/routing/explain-route.ts';
+import { IpcError } from '#node/platform/ipc/client.ts';
+import {
+  type CommandOutcome,
+  type CommandResult,
+  runQueueCommand,
+  sumOf,
+} from '#node/storage/queue/queue-command.ts';
+import { listQueue, untilDescribed } from '#node/storage/queue/queue-tools.ts';
+import { askRelease, dropHeld, type ReleaseWish } from '#node/storage/spool/hold-folder.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import type { Journal } from '#node/storage/trace/journal.ts';
+import { heldRow, heldRows, undeliverableRows } from './quarantined-messages.ts';
+import {
+  type ActRequest,
+  type DomainActRequest,
+  HELD_ACTS,
+  type HeldAct,
+  type HeldRow,
+  type QueuedAct,
+  type QueuedList,
+  type QueuedQuestion,
+  type QueuedRow,
+  type ReleaseOutcome,
+} from './queue-types.ts';
+import {
+  ANY_QUEUED,
+  type ListedMail,
+  queuedList,
+  queueRow,
+  unreadRow,
+  waitingIn,
+  withSpooled,
+} from './queued-messages.ts';
+import { releaseOutcome } from './release-outcome.ts';
+import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
+import { type SpooledMail, spooledMails } from './spooled-messages.ts';
+
+export const NOT_QUEUED = 'This mail is not in the queue any more.';
+export const NOT_HELD = 'This mail is not held, or not any more.';
+
+export interface WaitingPart {
+  readonly id: string;
+  readonly recipients: readonly string[];
+}
+
+/** What waits on this gateway. `act` and `outline` want whole ids, or some that fit one mail here. */
+export interface OwnWaiting {
+  list(): Promise<QueuedRow[]>;
+  queued(question: QueuedQuestion): Promise<QueuedList>;
+  explainRoute(address: string): RouteExplained;
+  /** Only on the gateway where the command was given. */
+  recordForDomain(request: DomainActRequest, by: Actor): Promise<void>;
+  /** Null: the command is on disk, but `send` has not reported its result. */
+  obeyForDomain(request: DomainActRequest, by: Actor): Promise<CommandResult | null>;
+  held(): HeldRow[];
+  /** Those that a typed id may mean; a whole id means itself alone. */
+  candidates(where: 'queued' | 'held', typed: string): WaitingPart[];
+  outline(holdId: string): Promise<MailOutline>;
+  act(request: ActRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
+}
+
+interface QueuedPart extends WaitingPart {
+  readonly sender: string | null;
+  readonly spooled?: SpooledMail;
+}
+
+type Outcome = CommandOutcome | 'pending';
+
+const ACTED: Readonly<Record<HeldAct, HeldActRecord['act']>> = {
+  release: 'released',
+  pastRule: 'released-past-rule',
+  sendBack: 'returned',
+  drop: 'dropped',
+};
+
+const COMMANDS = {
+  retry: 'retry',
+  stop: 'hold',
+  resume: 'release',
+  remove: 'delete',
+  giveBack: 'return',
+} as const;
+
+const EVENTS = {
+  retry: 'QueuedMailRetried',
+  stop: 'QueuedMailStopped',
+  remove: 'QueuedMailDeleted',
+  giveBack: 'QueuedMailReturned',
+} as const;
+
+/** The queue commands that stand for the quarantine's, for an undeliverable message. */
+const AS_QUEUED = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
+
+const NO_RULE = 'No rule holds this mail, so there is none to pass.';
+
+const NOT_DONE: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, string]>> = {
+  'too-late': ['conflict', 'Too late: the message has just left the queue. See its trace for the result.'],
+  'in-progress': [
+    'unavailable',
+    'A delivery attempt is in progress. The command is saved and applies unless that attempt succeeds.',
+  ],
+  pending: [
+    'unavailable',
+    'The send process has not responded. The command is saved and runs as soon as it does.',
+  ],
+  'no-sender': ['not-allowed', 'This message has no sender to bounce it to, or its sender wants no bounce.'],
+  unreadable: ['not-allowed', 'The file of this message is damaged, so it cannot be bounced.'],
+  saved: ['unavailable', 'The bounce is saved, and is sent as soon as mail is processed again.'],
+  busy: [
+    'conflict',
+    'The message is being processed at this moment. Check the queue and repeat the command.',
+  ],
+  'not-running': [
+    'unavailable',
+    'Mail processing is paused or failing, so this cannot be done now. See sealgate status.',
+  ],
+  mixed: ['not-allowed', 'The message also has recipients in other domains.'],
+  unread: ['unavailable', 'The recipients of the message are not known yet.'],
+};
+
+export const isHeldAct = (act: ActRequest['act']): act is HeldAct =>
+  (HELD_ACTS as readonly string[]).includes(act);
+
+const partOf = (mail: ListedMail): QueuedPart => ({
+  id: mail.queueId,
+  sender: mail.sender,
+  recipients: waitingIn(mail),
+});
+
+export function ownWaiting(
+  parts: PortParts & {
+    readonly journal: Pick<Journal, 'write'>;
+    readonly looks: HeldLooks;
+    readonly traces: HeldTraces;
+  },
+): OwnWaiting {
+  const { layout, log } = parts;
+  const spoolPorts = { ...parts, protect: parts.looks };
+  const spool = spooledMails(spoolPorts);
+
+  /** The spool is read first, so that a message that moves on meanwhile is not missed. */
+  function queued(): QueuedPart[] {
+    const spooled = spool.known();
+    const { described, undescribed } = listQueue(layout);
+    return [
+      ...spooled.map((mail) => ({ ...partOf(mail), spooled: mail })),
+      ...described.map(partOf),
+      ...undescribed.map((id) => ({ id, sender: null, recipients: [] })),
+    ];
+  }
+
+  /** One by its whole id is found without reading all of them. */
+  function heldParts(typed: string): (HeldRow & { id: string; isInQueue?: true })[] {
+    const whole = heldRow(layout, typed);
+    if (whole) return [{ ...whole, id: whole.holdId }];
+    return [
+      ...heldRows(layout).map((row) => ({ ...row, id: row.holdId })),
+      ...undeliverableRows(layout).map((row) => ({ ...row, id: row.holdId, isInQueue: true as const })),
+    ];
+  }
+
+  /** What destroys a message is refused while it could not be recorded. */
+  async function needWritableLog(): Promise<void> {
+    const { writable, reason } = await parts.ledger.status().catch((error: Error) => {
+      throw unavailable(error);
+    });
+    if (!writable) throw new AdminRefusal('not-writable', `No changes can be made now: ${reason}`);
+  }
+
+  /** For what has been done already and must be in the audit log. */
+  async function recordedAfterwards(record: () => Promise<unknown>, id: string, by: Actor): Promise<void> {
+    try {
+      await record();
+    } catch (error) {
+      const { message } = error as Error;
+      log.error({ id, by: by.actor, reason: by.reason, error: message }, 'done, not recorded');
+      throw new AdminRefusal(
+        'unavailable',
+        `The command has run, but the audit log could not record it. ${message}`,
+      );
+    }
+  }
+
+  async function recorded(
+    type: MailAct['type'],
+    { id, sender, recipients }: Pick<QueuedPart, 'id' | 'sender' | 'recipients'>,
+    by: Actor,
+    pastRule: string | null = null,
+  ): Promise<void> {
+    const acted = { part: id, sender, recipients, at: by.atMs };
+    const act = type === 'HeldMailReleased' ? { type, pastRule, ...acted } : { type, ...acted };
+    const command = { type: 'RecordAct', act } as const;
+    await perform(parts, mailActsDecider, mailStream(spoolIdIn(id) ?? id), command, by);
+  }
+
+  /** What does no harm is done also while the log takes no changes: the mail must go on. The trace shows it all the same. */
+  async function recordedIfPossible(...given: Parameters<typeof recorded>): Promise<void> {
+    const [type, { id }, by] = given;
+    await unlessClosed(() => recorded(...given), type, id, by);
+  }
+
+  async function unlessClosed(
+    record: () => Promise<unknown>,
+    type: string,
+    id: string,
+    by: Actor,
+  ): Promise<void> {
+    try {
+      await record();
+    } catch (error) {
+      if (!(error instanceof AdminRefusal)) throw error;
+      log.warn({ type, id, by: by.actor, reason: by.reason, error: error.message }, 'done, not recorded');
+    }
+  }
+
+  async function actOnQueued(act: QueuedAct, { id: typed, text }: ActRequest, by: Actor): Promise<undefined> {
+    await untilDescribed(layout);
+    const meant = meantBy(typed, queued(), NOT_QUEUED);
+    const spooled = meant.spooled && (await spool.described(meant.spooled));
+    const part = spooled ? partOf(spooled) : meant;
+    if (act === 'giveBack' && part.sender === null && part.recipients.length > 0)
+      throw new AdminRefusal(...NOT_DONE['no-sender']);
+    const isFinal = act === 'remove' || act === 'giveBack';
+    const record = (): Promise<unknown> => (isFinal ? recorded : recordedIfPossible)(EVENTS[act], part, by);
+    let outcome: Outcome;
+    if (spooled) {
+      // Unlike `send`, `protect` may decline. A recorded deletion would then still apply after a takeover.
+      if (isFinal) await needWritableLog();
+      outcome = await applyToSpooled(spoolPorts, spooled, { act, text }, by);
+      if (outcome === 'done' || outcome === 'saved') await recordedAfterwards(record, part.id, by);
+    } else {
+      await record();
+      const given = { queueId: part.id, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
+      const result = await runQueueCommand(layout, { command: COMMANDS[act], ...given }, Date.now());
+      outcome = (Object.keys(result ?? {}) as CommandOutcome[])[0] ?? 'pending';
+    }
+    // A message that left just before `retry` got what the operator wanted.
+    if (outcome !== 'done' && !(act === 'retry' && outcome === 'too-late'))
+      throw new AdminRefusal(...NOT_DONE[outcome]);
+  }
+
+  async function obeyForDomain(request: DomainActRequest, by: Actor): Promise<CommandResult | null> {
+    const { act, domain, text } = request;
+    // The spool comes first: what leaves it meanwhile is then in the queue.
+    const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, by);
+    const given = { domain, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
+    const result = await runQueueCommand(
+      layout,
+      { command: 'each', act: COMMANDS[act], ...given },
+      Date.now(),
+    );
+    return result && sumOf([spooled, result]);
+  }
+
+  async function recordForDomain({ act, domain }: DomainActRequest, by: Actor): Promise<void> {
+    const spooled = await spool.list();
+    await untilDescribed(layout);
+    const mails = queuedList(layout, { ...ANY_QUEUED, domain }, spooled).total;
+    const acted = { type: 'DomainQueueActed', act, domain, mails, at: by.atMs } as const;
+    const record = (): Promise<unknown> =>
+      perform(
+        parts,
+        mailActsDecider,
+        domainQueueStream(domain.toLowerCase()),
+        { type: 'RecordAct', act: acted },
+        by,
+      );
+    if (act === 'remove' || act === 'giveBack') await record();
+    else await unlessClosed(record, act, domain, by);
+  }
+
+  async function actOnHeld(
+    act: HeldAct,
+    { id, text = '' }: ActRequest,
+    by: Actor,
+  ): Promise<ReleaseOutcome | undefined> {
+    const part = meantBy(id, heldParts(id), NOT_HELD);
+    if (part.isInQueue) {
+      if (act === 'pastRule') throw new AdminRefusal('not-allowed', NO_RULE);
+      await actOnQueued(AS_QUEUED[act], { act, id: part.id, text }, by);
+      return act === 'drop'
+        ? undefined
+        : { end: act === 'release' ? 'queued' : 'bounced', rule: null, why: '' };
+    }
+    const askedAtMs = Date.now();
+    switch (act) {
+      case 'release':
+        await recordedIfPossible('HeldMailReleased', part, by);
+        ask(part, { pastRule: null });
+        break;
+      case 'pastRule':
+        if (part.rule === null) throw new AdminRefusal('not-allowed', NO_RULE);
+        await recorded('HeldMailReleased', part, by, part.rule);
+        ask(part, { pastRule: part.rule });
+        break;
+      case 'sendBack':
+        if (part.kind === 'damaged')
+          throw new AdminRefusal(
+            'not-allowed',
+            'The file of this mail cannot be read, so it cannot be returned.',
+          );
+        if (part.sender === '')
+          throw new AdminRefusal('not-allowed', 'This mail has no sender to return it to.');
+        await recorded('HeldMailReturned', part, by);
+        ask(part, { pastRule: null, sendBack: { text } });
+        break;
+      case 'drop':
+        await recorded('HeldMailDropped', part, by);
+        if (!dropHeld(layout, part.holdId))
+          throw new AdminRefusal(
+            'conflict',
+            'Too late: the message is being released. See its trace for the result.',
+          );
+        break;
+    }
+    const { holdId, spoolId, recipients } = part;
+    const { actor, reason, atMs } = by;
+    const record = { event: 'acted', act: ACTED[act], atMs, spoolId, holdId, recipients, by: actor, reason };
+    parts.journal.write(record satisfies Omit<HeldActRecord, 'event'> & { event: string });
+    return act === 'drop' ? undefined : releaseOutcome(parts, part, askedAtMs);
+  }
+
+  /** `protect` does it within a second. */
+  function ask({ holdId }: HeldRow, wish: ReleaseWish): void {
+    if (!askRelease(layout, holdId, wish)) throw new AdminRefusal('unknown', NOT_HELD);
+  }
+
+  return {
+    async list() {
+      const spooled = await spool.list();
+      await untilDescribed(layout);
+      const { described, undescribed } = listQueue(layout);
+      return [
+        ...withSpooled(described, spooled).map(queueRow),
+        ...undescribed.map((queueId) => unreadRow(queueId, Date.now())),
+      ];
+    },
+    async queued(question) {
+      const spooled = await spool.list();
+      await untilDescribed(layout);
+      return queuedList(layout, question, spooled);
+    },
+    explainRoute: (address) => explainRoute(parts.settings, address),
+    recordForDomain,
+    obeyForDomain,
+    held: () => [...heldRows(layout), ...undeliverableRows(layout)].sort((a, b) => a.heldAtMs - b.heldAtMs),
+    candidates(where, typed) {
+      const all: WaitingPart[] = where === 'held' ? heldParts(typed) : queued();
+      return fitting(typed, all).map(({ id, recipients }) => ({ id, recipients }));
+    },
+    async outline(typed) {
+      const { holdId, isInQueue } = meantBy(typed, heldParts(typed), NOT_HELD);
+      if (isInQueue)
+        throw new AdminRefusal(
+          'not-allowed',
+          'This message has already been processed, so its structure cannot be shown.',
+        );
+      return parts.looks.outline(holdId).catch((error: Error) => {
+        throw error instanceof IpcError ? lookRefusal(error) : error;
+      });
+    },
+    act: (request, by) =>
+      isHeldAct(request.act) ? actOnHeld(request.act, request, by) : actOnQueued(request.act, request, by),
+  };
+}
+
+function lookRefusal(error: IpcError): Error {
+  if (error.code === 'unknown') return new AdminRefusal('unknown', NOT_HELD);
+  if (error.code === 'unreadable')
+    return new AdminRefusal('malformed', `The structure of this mail cannot be read: ${error.message}`);
+  return unavailable(error);
+}

@@ -1,0 +1,121 @@
+/**
+ * The daily mail about held mails: its settings, and the watch that sends it. Every gateway looks; the one that records the day
+ * sends the mail. Nothing is sent when nothing is held.
+ */
+import { existsSync } from 'node:fs';
+import { foldStream } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import {
+  type DigestSettings,
+  HELD_DIGEST_STREAM,
+  heldDigestDecider,
+  isDigestDue,
+  type WallTime,
+} from '#domain/mail/held-digest.ts';
+import { HELD_DIGEST_TEXTS } from '#domain/mail/held-digest-texts.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { sendEndingMail } from '#node/mail/protect/notices/internal-notice.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { heldQuestionSchema } from './queue-protocol.ts';
+import type { HeldEverywhere, QueuePort } from './queue-types.ts';
+
+const LISTED_MAX = 500;
+const SHOWN_MAX = 20; // For each reason; the page has all.
+
+export type DigestPort = Pick<QueuePort, 'digest' | 'setDigest'>;
+
+export function digestPort(parts: PortParts): DigestPort {
+  return {
+    digest: async () => (await stateOf(parts)).settings,
+    async setDigest(settings, by) {
+      const strangers =
+        settings?.to.filter((address) => parts.models.people.domainOf(address) === null) ?? [];
+      // It names senders and recipients, and goes to the own mail server in clear.
+      if (strangers.length > 0)
+        throw new AdminRefusal('not-allowed', `Not in one of your mail domains: ${strangers.join(', ')}.`);
+      const setAt = wallTime(by.atMs, settings?.zone ?? 'UTC');
+      const command = { type: 'SetHeldDigest' as const, settings, setAt, at: by.atMs };
+      await perform(parts, heldDigestDecider, HELD_DIGEST_STREAM, command, by);
+    },
+  };
+}
+
+const stateOf = async ({ ledger }: Pick<PortParts, 'ledger'>) =>
+  foldStream(heldDigestDecider, await ledger.readStream(HELD_DIGEST_STREAM));
+
+/** Refuses a zone that nobody knows. */
+function wallTime(atMs: number, zone: string): WallTime {
+  let format: Intl.DateTimeFormat;
+  try {
+    // Swedish writes times as ISO 8601 does.
+    format = new Intl.DateTimeFormat('sv-SE', { timeZone: zone, dateStyle: 'short', timeStyle: 'short' });
+  } catch {
+    throw new AdminRefusal('malformed', `${zone} is no time zone. Write it like Europe/Berlin.`);
+  }
+  const [day = '', time = ''] = format.format(atMs).split(' ');
+  return { day, time };
+}
+
+export interface DigestParts extends PortParts {
+  readonly queue: Pick<QueuePort, 'heldEverywhere'>;
+  readonly nowMs: () => number;
+}
+
+/** Sends the mail of the day when it is time. */
+export function digestLook(parts: DigestParts): () => Promise<void> {
+  const { layout, ledger, nowMs } = parts;
+  let emptyDay = '';
+  return async () => {
+    // At the first start `send` is still making the key of the queue.
+    if (!existsSync(layout.queuePublicKey) || !(await ledger.status()).writable) return;
+    const state = await stateOf(parts);
+    if (state.settings === null) return;
+    const now = wallTime(nowMs(), state.settings.zone);
+    if (now.day === emptyDay || !isDigestDue(state, now)) return;
+    const held = await parts.queue.heldEverywhere(heldQuestionSchema.parse({ limit: LISTED_MAX }));
+    if (held.total > 0) await tell(parts, state.settings, now.day, held);
+    // Who does not answer now may hold some: it is asked again.
+    else if (held.silent.length === 0) emptyDay = now.day;
+  };
+}
+
+async function tell(
+  parts: DigestParts,
+  settings: DigestSettings,
+  day: string,
+  held: HeldEverywhere,
+): Promise<void> {
+  const { node } = parts.settings;
+  const atMs = parts.nowMs();
+  const command = { type: 'TellHeld' as const, day, mails: held.total, at: atMs };
+  const meta = { requestId: `held|${node}|${atMs}`, actor: `node/${node}`, reason: 'daily', atMs };
+  const done = await execute(parts.ledger, heldDigestDecider, HELD_DIGEST_STREAM, command, meta);
+  if (done.kind === 'refused' || done.events.length === 0) return; // Another gateway tells it.
+  for (const to of settings.to) {
+    const language = parts.models.people.domainOf(to)?.settings.language ?? 'en';
+    const subject = HELD_DIGEST_TEXTS[language].subject(held.total);
+    await sendEndingMail(parts, { to, subject, lines: digestLines(held, language, settings.zone) });
+  }
+}
+
+/** Addresses, rule and time of each; never a subject. */
+function digestLines(held: HeldEverywhere, language: Language, zone: string): string[] {
+  const texts = HELD_DIGEST_TEXTS[language];
+  const lines: string[] = [];
+  for (const { kind, mails } of held.kinds) {
+    const rows = held.rows.filter((row) => row.kind === kind).slice(0, SHOWN_MAX);
+    lines.push(texts.kinds[kind]);
+    for (const { heldAtMs, sender, recipients, rule, gateway } of rows) {
+      const { day, time } = wallTime(heldAtMs, zone);
+      const [first = '', ...others] = recipients;
+      const to = others.length > 0 ? `${first} +${others.length}` : first;
+      const more = [rule ?? '', gateway].filter((text) => text !== '').join(', ');
+      lines.push(`  ${day} ${time}  ${sender || '<>'} → ${to}${more === '' ? '' : ` (${more})`}`);
+    }
+    if (mails > rows.length) lines.push(`  ${texts.more(mails - rows.length)}`);
+    lines.push('');
+  }
+  if (held.silent.length > 0) lines.push(texts.silent, `  ${held.silent.join(', ')}`, '');
+  return [...lines, texts.where];
+}

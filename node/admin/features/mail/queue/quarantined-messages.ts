@@ -1,0 +1,117 @@
+/**
+ * Held mails as the management sees them: the list, and what of it fits a question.
+ */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { HELD_KINDS, heldKindOf } from '#domain/mail/held-kind.ts';
+import { matches } from '#node/admin/server/api/service-deps.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { QUEUE_FILE_SUFFIX } from '#node/storage/queue/queue-header.ts';
+import { isQuarantined } from '#node/storage/queue/queue-state.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { heldMail, heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';
+import { heldPlace, joinedPages, type NamedList, waitingPage } from './pagination.ts';
+import type { HeldList, HeldQuestion, HeldRow, PageWish } from './queue-types.ts';
+import { waitingIn } from './queued-messages.ts';
+
+type Known = ReturnType<typeof heldMails>[number];
+
+/** Oldest first. */
+export function heldRows(layout: Layout): HeldRow[] {
+  return heldMails(layout)
+    .map(rowOf)
+    .sort((a, b) => a.heldAtMs - b.heldAtMs);
+}
+
+/** Undeliverable messages that are quarantined instead of bounced. They lie in the outgoing queue, and keep their queue id. */
+export function undeliverableRows(layout: Layout): HeldRow[] {
+  return listQueue(layout)
+    .deferred.filter(isQuarantined)
+    .map((state) => ({
+      holdId: state.queueId,
+      spoolId: state.spoolId,
+      sender: state.sender ?? '',
+      recipients: waitingIn(state),
+      sizeBytes:
+        statSync(join(layout.queueReady, `${state.queueId}${QUEUE_FILE_SUFFIX}`), { throwIfNoEntry: false })
+          ?.size ?? 0,
+      reason: state.lastAnswer,
+      heldAtMs: state.queuedAtMs,
+      rule: null,
+      kind: 'decision',
+    }));
+}
+
+/** By its whole id. */
+export function heldRow(layout: Layout, holdId: string): HeldRow | null {
+  const known = heldMail(layout, holdId);
+  return known && rowOf(known);
+}
+
+function rowOf({ holdId, spoolId, held }: Known): HeldRow {
+  const {
+    sender,
+    recipients = [],
+    sizeBytes = 0,
+    reason = 'unknown',
+    heldAtMs = 0,
+    rule = null,
+    organisation,
+  } = held ?? {};
+  const kind = heldKindOf({ ...held, isDamaged: isDamaged(holdId) });
+  return {
+    holdId,
+    spoolId,
+    sender: sender ?? '',
+    recipients,
+    sizeBytes,
+    reason,
+    heldAtMs,
+    rule,
+    kind,
+    organisation,
+  };
+}
+
+export function fittingRows(all: readonly HeldRow[], question: HeldQuestion): HeldList {
+  const { search, kind, rule, sender, recipient, beforeMs, organisation } = question;
+  const rows = organisation === undefined ? all : all.filter((row) => row.organisation === organisation);
+  const fitting = rows.filter(
+    (row) =>
+      (kind === null || row.kind === kind) &&
+      (beforeMs === null || row.heldAtMs <= beforeMs) &&
+      (rule === '' || matches(rule, row.rule ?? '')) &&
+      matches(sender, row.sender) &&
+      matches(recipient, ...row.recipients) &&
+      search
+        .split(/\s+/)
+        .every((word) =>
+          matches(word, row.holdId, row.sender, ...row.recipients, row.rule ?? '', row.reason),
+        ),
+  );
+  const kinds = HELD_KINDS.flatMap((one) => {
+    const same = rows.filter((row) => row.kind === one);
+    return same.length === 0 ? [] : [{ kind: one, mails: same.length, oldestMs: same[0]?.heldAtMs ?? 0 }];
+  });
+  return { ...waitingPage(fitting, heldPlace, question), total: fitting.length, kinds };
+}
+
+/** The lists of several gateways as one. */
+export function joinedHolds(
+  lists: readonly NamedList<HeldList>[],
+  wish: PageWish,
+): HeldList<HeldRow & { readonly gateway: string }> {
+  const kinds = Map.groupBy(
+    lists.flatMap(({ list }) => list.kinds),
+    ({ kind }) => kind,
+  );
+  return {
+    ...joinedPages(lists, heldPlace, wish),
+    total: lists.reduce((sum, { list }) => sum + list.total, 0),
+    kinds: [...kinds].map(([kind, same]) => ({
+      kind,
+      mails: same.reduce((sum, { mails }) => sum + mails, 0),
+      oldestMs: Math.min(...same.map(({ oldestMs }) => oldestMs)),
+    })),
+  };
+}

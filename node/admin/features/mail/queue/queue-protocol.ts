@@ -1,0 +1,111 @@
+/**
+ * What one gateway's management asks another's about mails that wait there, through both `peer` processes: `POST waiting`,
+ * JSON both ways, checked on arrival.
+ *
+ * Roles are looked at where the operator is; the gateway that has the mail records who did it, and why.
+ */
+import { z } from 'zod';
+import { HELD_KINDS } from '#domain/mail/held-kind.ts';
+import type { MailOutline } from '#domain/mail/mail-outline.ts';
+import type { RefusalCode } from '#node/admin/server/api/admin-request.ts';
+import { orderInput, PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
+import type { CommandResult } from '#node/storage/queue/queue-command.ts';
+import { PLACE_CHARS_MAX } from './pagination.ts';
+import {
+  DOMAIN_ACTS,
+  HELD_ACTS,
+  type HeldList,
+  QUEUED_ACTS,
+  type QueuedList,
+  type ReleaseOutcome,
+} from './queue-types.ts';
+
+const ID_CHARS_MAX = 200; // Of a gateway with a long name; file names are not longer.
+const TEXT_CHARS_MAX = 500;
+
+export const waitingId = z.string().min(1).max(ID_CHARS_MAX);
+const text = z.string().max(TEXT_CHARS_MAX);
+
+const page = {
+  /** `next` of the page before. */
+  after: z.string().max(PLACE_CHARS_MAX).nullish(),
+  limit: z.number().int().min(1).max(PAGE_ROWS_MAX).default(100),
+};
+
+export const heldQuestionSchema = z.strictObject({
+  search: text.default(''),
+  kind: z.enum(HELD_KINDS).nullable().default(null),
+  rule: text.default(''),
+  sender: text.default(''),
+  recipient: text.default(''),
+  beforeMs: z.number().int().nonnegative().nullable().default(null),
+  ...page,
+  order: orderInput('heldAtMs', 'sender', 'recipients', 'reason'),
+  /** Whose rules held it; absent: any. */
+  organisation: text.optional(),
+  /** Only what the gateway that is asked holds itself. */
+  isHereOnly: z.boolean().optional(),
+});
+
+export const queuedQuestionSchema = z.strictObject({
+  search: text.default(''),
+  domain: text.default(''),
+  sender: text.default(''),
+  state: z.enum(['waiting', 'stopped']).nullable().default(null),
+  ...page,
+  order: orderInput('queuedAtMs', 'sender', 'recipients', 'lastAnswer'),
+  isHereOnly: z.boolean().optional(),
+});
+
+const domainActSchema = z.strictObject({
+  act: z.enum(DOMAIN_ACTS),
+  domain: z.string().min(1).max(255),
+  text: text.optional(),
+});
+
+const by = z.strictObject({
+  actor: z.string().max(200),
+  reason: text,
+  requestId: z.string().min(1).max(300),
+  atMs: z.number(),
+});
+
+export const waitingQuestionSchema = z.discriminatedUnion('ask', [
+  z.strictObject({ ask: z.literal('held'), question: heldQuestionSchema }),
+  z.strictObject({ ask: z.literal('queued'), question: queuedQuestionSchema }),
+  z.strictObject({ ask: z.literal('domain-act'), request: domainActSchema, by }),
+  /** Which mails there a typed id may mean. */
+  z.strictObject({ ask: z.literal('candidates'), where: z.enum(['queued', 'held']), typed: waitingId }),
+  z.strictObject({ ask: z.literal('outline'), holdId: waitingId }),
+  z.strictObject({
+    ask: z.literal('act'),
+    request: z.strictObject({
+      act: z.enum([...HELD_ACTS, ...QUEUED_ACTS]),
+      id: waitingId,
+      text: text.optional(),
+    }),
+    by,
+  }),
+]);
+export type WaitingQuestion = z.infer<typeof waitingQuestionSchema>;
+
+const candidate = z.object({ id: waitingId, recipients: z.array(z.string()).readonly() });
+
+/** By the question; written by another gateway of this cluster, whose rows are shown as they are. */
+export const waitingAnswerSchema = z.union([
+  z.object({ refused: z.custom<RefusalCode>((word) => typeof word === 'string'), message: z.string() }),
+  z.object({
+    held: z.custom<HeldList>((list) => Array.isArray((list as HeldList | null)?.rows)),
+  }),
+  z.object({
+    queued: z.custom<QueuedList>((list) => Array.isArray((list as QueuedList | null)?.domains)),
+  }),
+  z.object({ candidates: z.array(candidate) }),
+  z.object({ outline: z.custom<MailOutline>((one) => Array.isArray((one as MailOutline | null)?.parts)) }),
+  z.object({
+    done: z.literal(true),
+    outcome: z.custom<ReleaseOutcome>().optional(),
+    messages: z.custom<CommandResult>().nullish(),
+  }),
+]);
+export type WaitingAnswer = z.infer<typeof waitingAnswerSchema>;

@@ -1,0 +1,147 @@
+/** Procedures about mails that wait: for their next server, or held for a key or a person. */
+import { z } from 'zod';
+import { canonicalDomain } from '#domain/formats/address/address.ts';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import { heldQuestionSchema, queuedQuestionSchema, waitingId } from './queue-protocol.ts';
+import { DOMAIN_ACTS, HELD_ACTS, type QueuedAct, type QueuePort } from './queue-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly queue: QueuePort;
+  }
+}
+
+const MANY_MAX = 500; // What a page or a command line names at once; each is recorded for itself.
+const TEXT_CHARS_MAX = 300; // A sentence for the sender.
+
+const mailAddress = line(320).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
+
+/** `example.org`, or `.example.org` with all below it. */
+const queueDomain = line(255).transform((text, context) => {
+  const domain = canonicalDomain(text.trim().replace(/^[.@]+/, ''));
+  if (domain !== null) return `${/^\s*\./.test(text) ? '.' : ''}${domain}`;
+  context.addIssue({ code: 'custom', message: 'a domain such as example.org' });
+  return z.NEVER;
+});
+
+const digestSettings = z.strictObject({
+  time: z.string().regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, 'a time such as 08:00'),
+  zone: line(60).min(1),
+  to: z.array(mailAddress).min(1).max(20),
+});
+
+const domainCommand = z.strictObject({
+  act: z.enum(DOMAIN_ACTS),
+  domain: queueDomain,
+  reason,
+  text: line(TEXT_CHARS_MAX).default(''),
+});
+
+const actOnQueued = (act: QueuedAct) =>
+  change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ queueId: waitingId, reason }))
+    .mutation(async ({ ctx, input }) => {
+      await ctx.ports.queue.act({ act, id: input.queueId }, actorOf(ctx, input.reason));
+    });
+
+export const queueProcedures = router({
+  list: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.queue.list(),
+  ),
+  retry: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ queueId: waitingId, reason: optionalReason }))
+    .mutation(async ({ ctx, input }) => {
+      await ctx.ports.queue.act({ act: 'retry', id: input.queueId }, actorOf(ctx, input.reason));
+    }),
+  queuedEverywhere: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(queuedQuestionSchema)
+    .query(({ ctx, input }) => ctx.ports.queue.queuedEverywhere(input)),
+  explainRoute: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ address: mailAddress }))
+    .query(({ ctx, input }) => ctx.ports.queue.explainRoute(input.address)),
+  giveBack: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ queueId: waitingId, reason, text: line(TEXT_CHARS_MAX).default('') }))
+    .mutation(async ({ ctx, input: { queueId, reason: why, text } }) => {
+      await ctx.ports.queue.act({ act: 'giveBack', id: queueId, text }, actorOf(ctx, why));
+    }),
+  /** Runs a command for a domain on all gateways, and returns what it did. */
+  applyToDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(domainCommand)
+    .mutation(forwardTo((ports) => ports.queue.actOnDomain)),
+  /** The same as `applyToDomain`, but returns only the names of the gateways that did not respond. */
+  actOnDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(domainCommand)
+    .mutation(async ({ ctx, input: { reason: why, ...request } }) => {
+      const { silent } = await ctx.ports.queue.actOnDomain(request, actorOf(ctx, why));
+      return silent;
+    }),
+  stop: actOnQueued('stop'),
+  remove: actOnQueued('remove'),
+  held: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.queue.held(),
+  ),
+  heldEverywhere: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' })
+    .input(heldQuestionSchema)
+    .query(({ ctx, input }) => ctx.ports.queue.heldEverywhere(input)),
+  outline: read({
+    access: 'queue',
+    scope: 'organisation',
+    past: false,
+    discloses: dataExport('holdId'), // The subject and attachment names of a quarantined message.
+  })
+    .input(z.strictObject({ holdId: waitingId }))
+    .query(({ ctx, input }) => ctx.ports.queue.outline(input.holdId)),
+  release: change({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
+    .input(
+      z
+        .strictObject({ holdId: waitingId, reason: optionalReason, pastRule: z.boolean().default(false) })
+        .refine((input) => !input.pastRule || input.reason !== '', { path: ['reason'], message: 'say why' }),
+    )
+    .mutation(async ({ ctx, input: { holdId, pastRule, reason: why } }) => {
+      await ctx.ports.queue.act({ act: pastRule ? 'pastRule' : 'release', id: holdId }, actorOf(ctx, why));
+    }),
+  drop: change({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ holdId: waitingId, reason }))
+    .mutation(async ({ ctx, input }) => {
+      await ctx.ports.queue.act({ act: 'drop', id: input.holdId }, actorOf(ctx, input.reason));
+    }),
+  digest: read({ access: 'queue', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.queue.digest(),
+  ),
+  setDigest: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ settings: digestSettings.nullable(), reason: optionalReason }))
+    .mutation(({ ctx, input }) => ctx.ports.queue.setDigest(input.settings, actorOf(ctx, input.reason))),
+  /** Any act on held mails, several at once; answers how each ended. */
+  actOnHeld: change({
+    access: 'queue',
+    scope: 'organisation',
+    discloses: 'nothing',
+    approval: 'release-held-mail',
+  })
+    .input(
+      z
+        .strictObject({
+          act: z.enum(HELD_ACTS),
+          holdIds: z.array(waitingId).min(1).max(MANY_MAX),
+          reason: optionalReason,
+          text: line(TEXT_CHARS_MAX).default(''),
+        })
+        .refine(
+          ({ act, holdIds, reason: why }) => why !== '' || (act === 'release' && holdIds.length === 1),
+          { path: ['reason'], message: 'say why' },
+        ),
+    )
+    .mutation(({ ctx, input: { act, holdIds, reason: why, text } }) =>
+      ctx.ports.queue.actOnMany({ act, ids: holdIds, text }, actorOf(ctx, why)),
+    ),
+});

@@ -1,0 +1,161 @@
+/** Mails in the outgoing queue as the management sees them: rows, what of them fits a question, and counts by domain. */
+
+import { matches } from '#node/admin/server/api/service-deps.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { QueuedState } from '#node/storage/queue/queue-state.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { joinedPages, type NamedList, queuedPlace, waitingPage } from './pagination.ts';
+import type {
+  DomainQueue,
+  PageWish,
+  QueuedList,
+  QueuedQuestion,
+  QueuedRow,
+  QueueRow,
+} from './queue-types.ts';
+
+const DOMAINS_MAX = 1_000; // Those with most mails; a search finds the others.
+const EARLIER_DOMAINS_MAX = 200; // A gateway of an earlier version names no more, and does not say so.
+
+export const ANY_QUEUED: QueuedQuestion = { search: '', domain: '', sender: '', state: null, limit: 1 };
+
+/** What a row is made of: an entry of the outgoing queue, or a message in the spool. */
+export type ListedMail = Pick<QueueRow, 'isUnprocessed'> &
+  Pick<
+    QueuedState,
+    | 'queueId'
+    | 'spoolId'
+    | 'sender'
+    | 'recipients'
+    | 'queuedAtMs'
+    | 'attempts'
+    | 'nextAtMs'
+    | 'held'
+    | 'lastAnswer'
+  >;
+
+/** Oldest first. */
+export const withSpooled = (
+  queued: readonly ListedMail[],
+  spooled: readonly ListedMail[],
+): readonly ListedMail[] =>
+  spooled.length === 0 ? queued : [...queued, ...spooled].sort((a, b) => a.queuedAtMs - b.queuedAtMs);
+
+export const queueRow = (state: ListedMail): QueuedRow => ({
+  queueId: state.queueId,
+  spoolId: state.spoolId,
+  sender: state.sender ?? '',
+  recipients: state.recipients.map((r) => r.address),
+  waiting: waitingIn(state),
+  queuedAtMs: state.queuedAtMs,
+  attempts: state.attempts,
+  nextAttemptMs: state.held ? null : state.nextAtMs,
+  lastAnswer: state.lastAnswer,
+  ...(state.isUnprocessed && { isUnprocessed: true }),
+});
+
+/** For a message whose envelope is unknown, because only `send` can open it. */
+export const unreadRow = (queueId: string, nowMs: number): QueuedRow => ({
+  queueId,
+  spoolId: spoolIdIn(queueId) ?? queueId,
+  sender: '?',
+  recipients: [],
+  waiting: [],
+  queuedAtMs: nowMs,
+  attempts: 0,
+  nextAttemptMs: nowMs,
+  lastAnswer: 'not read by the send process yet',
+});
+
+export const waitingIn = (state: ListedMail): string[] =>
+  state.recipients.flatMap((one) => (one.state === 'waiting' ? [one.address] : []));
+
+const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+
+/** `example.org`, or `.example.org` with all below it. */
+function inDomain(written: string): (domain: string) => boolean {
+  const wanted = written.toLowerCase().replace(/^[.@]+/, '');
+  const isTree = written.startsWith('.');
+  return (domain) => domain === wanted || (isTree && domain.endsWith(`.${wanted}`));
+}
+
+export function isAddressIn(written: string): (address: string) => boolean {
+  const isMeant = inDomain(written);
+  return (address) => isMeant(domainOf(address));
+}
+
+export function queuedList(
+  layout: Layout,
+  question: QueuedQuestion,
+  spooled: readonly ListedMail[] = [],
+): QueuedList {
+  const { described, undescribed } = listQueue(layout);
+  const { search, domain, sender, state: wanted } = question;
+  const isMeant = domain === '' ? () => true : inDomain(domain);
+  const words = search.split(/\s+/).filter(Boolean);
+  const domains = new Map<string, { -readonly [K in keyof DomainQueue]: DomainQueue[K] }>();
+  const rows: QueuedRow[] = [];
+  for (const state of withSpooled(described, spooled)) {
+    if (wanted !== null && state.held !== (wanted === 'stopped')) continue;
+    const waiting = waitingIn(state);
+    const meant = new Set(waiting.map(domainOf).filter(isMeant));
+    if (domain !== '' && meant.size === 0) continue;
+    if (!matches(sender, state.sender ?? '')) continue;
+    const { queueId, lastAnswer } = state;
+    if (!words.every((word) => matches(word, queueId, state.sender ?? '', lastAnswer, ...waiting))) continue;
+    rows.push(queueRow(state));
+    for (const one of meant) {
+      const known = domains.get(one);
+      if (known === undefined) {
+        const { queuedAtMs: oldestMs, held } = state; // The oldest come first.
+        domains.set(one, { domain: one, mails: 1, stopped: Number(held), oldestMs, lastAnswer });
+        continue;
+      }
+      known.mails += 1;
+      known.stopped += Number(state.held);
+      known.lastAnswer = lastAnswer || known.lastAnswer;
+    }
+  }
+  return {
+    ...waitingPage(rows, queuedPlace, question),
+    total: rows.length,
+    ...mostFirst([...domains.values()]),
+    fresh: undescribed.length,
+  };
+}
+
+const mostFirst = (domains: DomainQueue[]): Pick<QueuedList, 'domains' | 'hasMoreDomains'> => ({
+  domains: domains.sort((a, b) => b.mails - a.mails || a.oldestMs - b.oldestMs).slice(0, DOMAINS_MAX),
+  hasMoreDomains: domains.length > DOMAINS_MAX,
+});
+
+type Named = QueuedRow & { readonly gateway: string };
+
+/** The lists of several gateways as one. */
+export function joinedQueues(lists: readonly NamedList<QueuedList>[], wish: PageWish): QueuedList<Named> {
+  const sum = (of: (list: QueuedList) => number): number =>
+    lists.reduce((all, { list }) => all + of(list), 0);
+  const same = Map.groupBy(
+    lists.flatMap(({ list }) => list.domains),
+    ({ domain }) => domain,
+  );
+  const { domains, hasMoreDomains } = mostFirst([...same.values()].map((all) => all.reduce(joined)));
+  return {
+    ...joinedPages(lists, queuedPlace, wish),
+    total: sum((list) => list.total),
+    domains,
+    hasMoreDomains:
+      hasMoreDomains ||
+      lists.some(({ list }) => list.hasMoreDomains ?? list.domains.length >= EARLIER_DOMAINS_MAX),
+    fresh: sum((list) => list.fresh),
+  };
+}
+
+const joined = (a: DomainQueue, b: DomainQueue): DomainQueue => ({
+  domain: a.domain,
+  mails: a.mails + b.mails,
+  stopped: a.stopped + b.stopped,
+  oldestMs: Math.min(a.oldestMs, b.oldestMs),
+  lastAnswer: a.lastAnswer || b.lastAnswer,
+});

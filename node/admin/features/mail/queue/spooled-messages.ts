@@ -1,0 +1,166 @@
+/**
+ * Messages that `protect` has not processed yet, as entries of the queue: those in the spool, and those that an operator has
+ * stopped there, which lie in the quarantine.
+ *
+ * Only `protect` opens them. While it cannot, the envelope comes from the trace.
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { setTimeout as wait } from 'node:timers/promises';
+import type { HeldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool/spool-commands.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { heldMails, STOPPED } from '#node/storage/spool/hold-folder.ts';
+import { spooledAtMs, spooledFileOf, spoolIdOfFile, unprocessedIdOf } from '#node/storage/spool/spool-id.ts';
+import type { ListedMail } from './queued-messages.ts';
+
+const RESPONSE_MS = 700; // The steps of a listing together stay below the time that another gateway waits for this one.
+const JUST_ARRIVED_MS = 5000;
+const POLL_MS = 50;
+const BATCH_SIZE = 100;
+const UNKNOWN: SpooledEnvelope = { sender: '?', recipients: [], mayBounce: true };
+
+export interface SpooledMail extends ListedMail {
+  readonly mayBounce: boolean;
+  /** Of a stopped message. */
+  readonly holdId?: string;
+}
+
+export interface SpooledMails {
+  /** Without waiting: envelopes that have not been read yet are empty. */
+  known(): SpooledMail[];
+  /** Of a large backlog, each call reads the envelopes of some more messages, oldest first. */
+  list(): Promise<SpooledMail[]>;
+  /** With its envelope, if that can be read. */
+  described(mail: SpooledMail): Promise<SpooledMail>;
+}
+
+interface SpoolPorts {
+  readonly layout: Layout;
+  readonly protect: Pick<SpoolCalls, 'waits' | 'envelopes'>;
+  readonly traces: Pick<HeldTraces, 'answer'>;
+}
+
+interface Cached {
+  /** A part of a message returns from the quarantine under the same id, as another file. */
+  readonly stamp: number;
+  readonly envelope: SpooledEnvelope;
+  readonly isFromTrace: boolean;
+}
+
+const orNull = <T>(call: Promise<T>): Promise<T | null> =>
+  Promise.race([call.catch(() => null), wait(RESPONSE_MS, null, { ref: false })]);
+
+export function spooledMails({ layout, protect, traces }: SpoolPorts): SpooledMails {
+  const cache = new Map<string, Cached>();
+  const stampOf = (id: string): number | undefined =>
+    statSync(spooledFileOf(layout, id), { throwIfNoEntry: false })?.mtimeMs;
+  const spoolIds = (): string[] =>
+    existsSync(layout.spoolReady)
+      ? readdirSync(layout.spoolReady).flatMap((name) => spoolIdOfFile(name) ?? [])
+      : [];
+
+  /** Recipients for whom a decision was final, or who are in the quarantine, are not in the spool. */
+  async function traced(ids: string[]): Promise<Map<string, SpooledEnvelope>> {
+    const envelopes = new Map<string, SpooledEnvelope>();
+    if (ids.length === 0) return envelopes;
+    const { sources } = await traces.answer({ ask: 'parts', spoolIds: ids });
+    const holds = Map.groupBy(heldMails(layout), ({ spoolId }) => spoolId);
+    for (const { of, mails } of sources)
+      for (const { spoolId, parts } of mails) {
+        const decided = of === null ? parts.decided : null;
+        const { sender } = parts.received ?? decided ?? {};
+        if (sender === undefined || envelopes.has(spoolId)) continue;
+        const quarantined = new Set(holds.get(spoolId)?.flatMap(({ held }) => held?.recipients ?? []));
+        const open = decided?.recipients.flatMap(({ end, recipient }) => (end === 'hold' ? [recipient] : []));
+        const recipients = (open ?? parts.received?.recipients ?? []).filter((to) => !quarantined.has(to));
+        envelopes.set(spoolId, { sender, recipients, mayBounce: sender !== null });
+      }
+    return envelopes;
+  }
+
+  async function read(ids: readonly string[], isProtectUp: boolean): Promise<void> {
+    const stamps = ids.map(stampOf);
+    const opened = isProtectUp ? await orNull(protect.envelopes({ spoolIds: ids })) : null;
+    const fromTrace = await traced(ids.filter((_, n) => !opened?.[n]));
+    for (const [n, id] of ids.entries()) {
+      const [stamp, envelope] = [stamps[n], opened?.[n] ?? fromTrace.get(id)];
+      if (stamp !== undefined && envelope) cache.set(id, { stamp, envelope, isFromTrace: !opened?.[n] });
+    }
+  }
+
+  function entries(ids: readonly string[], reasonOf: (id: string) => string): SpooledMail[] {
+    const taken = new Set(ids);
+    const stopped = heldMails(layout).flatMap(({ holdId, spoolId, held }): SpooledMail[] => {
+      if (held?.reason !== STOPPED) return [];
+      const queueId = taken.has(spoolId) ? holdId : unprocessedIdOf(spoolId);
+      taken.add(spoolId);
+      const envelope = { ...held, mayBounce: held.sender !== null };
+      return [{ ...entry(spoolId, envelope, STOPPED), queueId, held: true, holdId }];
+    });
+    return [...ids.map((id) => entry(id, cache.get(id)?.envelope ?? UNKNOWN, reasonOf(id))), ...stopped];
+  }
+
+  /** Most messages leave the spool within milliseconds, and are then listed as what they have become. */
+  async function withoutPassing(waits: ReadonlyMap<string, string>): Promise<string[]> {
+    const isStillHere = (id: string): boolean => stampOf(id) !== undefined;
+    const ids = spoolIds();
+    const arrived = ids.filter(
+      (id) => !waits.has(id) && Date.now() - (spooledAtMs(id) ?? 0) < JUST_ARRIVED_MS,
+    );
+    const deadlineMs = performance.now() + RESPONSE_MS;
+    while (arrived.some(isStillHere) && performance.now() < deadlineMs) await wait(POLL_MS);
+    return ids;
+  }
+
+  return {
+    known: () => entries(spoolIds(), () => ''),
+    async list() {
+      const state = spoolIds().length > 0 ? await orNull(protect.waits()) : { isPaused: false, waits: [] };
+      const waits = new Map(
+        state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
+      );
+      const stamps = new Map<string, number>();
+      for (const id of state?.isPaused === false ? await withoutPassing(waits) : spoolIds()) {
+        const stamp = stampOf(id);
+        if (stamp !== undefined) stamps.set(id, stamp);
+      }
+      for (const [id, { stamp }] of cache) if (stamps.get(id) !== stamp) cache.delete(id);
+      const ids = [...stamps.keys()].sort();
+      const guessed = state === null ? [] : ids.filter((id) => cache.get(id)?.isFromTrace);
+      const unread = [...ids.filter((id) => !cache.has(id)), ...guessed];
+      const deadlineMs = performance.now() + RESPONSE_MS;
+      for (let at = 0; at < unread.length && performance.now() < deadlineMs; at += BATCH_SIZE)
+        await read(unread.slice(at, at + BATCH_SIZE), state !== null);
+      const otherwise = state?.isPaused ? 'mail processing is paused' : 'being processed';
+      return entries(ids, (id) =>
+        state === null ? 'the protect process does not respond' : (waits.get(id) ?? otherwise),
+      );
+    },
+    async described(mail) {
+      if (mail.held) return mail;
+      cache.delete(mail.spoolId);
+      await read([mail.spoolId], true);
+      return entry(mail.spoolId, cache.get(mail.spoolId)?.envelope ?? UNKNOWN, '');
+    },
+  };
+}
+
+function entry(
+  spoolId: string,
+  { sender, recipients, mayBounce }: SpooledEnvelope,
+  why: string,
+): SpooledMail {
+  return {
+    queueId: unprocessedIdOf(spoolId),
+    spoolId,
+    sender,
+    recipients: recipients.map((address) => ({ address, state: 'waiting', answer: '' })),
+    queuedAtMs: spooledAtMs(spoolId) ?? 0,
+    attempts: 0,
+    nextAtMs: Date.now(),
+    held: false,
+    lastAnswer: `not processed yet: ${why}`,
+    isUnprocessed: true,
+    mayBounce,
+  };
+}

@@ -1,0 +1,51 @@
+/** Procedures about the channels of alarms and the history of alarms; `status.overview` has those of the moment. */
+import { z } from 'zod';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { AlarmsPort } from './alerts-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly alarms: AlarmsPort;
+  }
+}
+
+const SECRET_CHARS_MIN = 24; // With `whsec_` in front still 100 bits.
+const FILE_BASE64_MAX = 500_000; // Some certificates.
+
+const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'up to 40 lower-case letters, digits and hyphens');
+
+export const alarmsProcedures = router({
+  channels: read({ access: 'system', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.alarms.channels(),
+  ),
+
+  setChannel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        name,
+        kind: z.enum(['mail', 'webhook', 'syslog']),
+        target: line(1000).min(1).optional(),
+        secret: line(200).min(SECRET_CHARS_MIN, `${SECRET_CHARS_MIN} characters or more`).optional(),
+        trusted: z
+          .strictObject({ base64: z.base64().max(FILE_BASE64_MAX) })
+          .nullable()
+          .optional(),
+        least: z.enum(['amber', 'red']).default('amber'),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.alarms.setChannel)),
+
+  removeChannel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, reason }))
+    .mutation(forwardTo((ports) => ports.alarms.removeChannel)),
+
+  // It records nothing, but somebody gets a message.
+  test: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name }))
+    .mutation(({ ctx, input }) => ctx.ports.alarms.test(input)),
+
+  history: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.alarms.history(),
+  ),
+});

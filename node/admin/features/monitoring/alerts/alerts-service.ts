@@ -1,0 +1,132 @@
+/** Channels of alarms from the read models, changed by their decider; the address and secret of a webhook are sealed by `keys`. */
+import { X509Certificate } from 'node:crypto';
+import {
+  ALARM_CHANNELS_STREAM,
+  type AlarmChannel,
+  alarmChannelsDecider,
+} from '#domain/admin/operators/alarm-channels.ts';
+import { parseMailbox } from '#domain/formats/address/address.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { openWebhook, type Webhook } from './alarm-couriers.ts';
+import type { AlarmWatch } from './alarm-watch.ts';
+import type { AlarmsPort, ChannelRequest } from './alerts-types.ts';
+
+export interface AlarmsParts extends PortParts {
+  readonly alarmWatch: AlarmWatch;
+}
+
+type Destination = Pick<AlarmChannel, 'target' | 'sealed'>;
+
+const TRUST_CHARS_MAX = 12_000; // Four large certificates; they are sealed with the address.
+
+const malformed = (text: string): AdminRefusal => new AdminRefusal('malformed', text);
+
+export function alarmsPort(parts: AlarmsParts): AlarmsPort {
+  const { models, alarmWatch } = parts;
+  function named(name: string): AlarmChannel {
+    const channel = models.alarmChannels.all().find((one) => one.name === name);
+    if (channel) return channel;
+    throw new AdminRefusal(
+      'unknown',
+      'There is no channel with this name: sealgate alarms channels lists them.',
+    );
+  }
+  return {
+    channels: async () =>
+      models.alarmChannels.all().map((channel) => {
+        const { name, kind, target, least } = channel;
+        // What was sent, and what failed, is not in the log.
+        const health = parts.past ? { sentAtMs: null, failure: null } : alarmWatch.health(channel);
+        return { name, kind, target, least, ...health };
+      }),
+    async setChannel(request, by) {
+      const { name, kind, least } = request;
+      const destination = await destinationOf(parts, request).catch((error: Error) => {
+        throw unavailable(error);
+      });
+      const channel = { name, kind, least, target: destination.target, sealed: destination.sealed };
+      await perform(
+        parts,
+        alarmChannelsDecider,
+        ALARM_CHANNELS_STREAM,
+        { type: 'SetAlarmChannel', channel, at: by.atMs },
+        by,
+      );
+    },
+    async removeChannel(request, by) {
+      const command = { type: 'RemoveAlarmChannel', name: named(request.name).name, at: by.atMs } as const;
+      await perform(parts, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
+    },
+    test: async ({ name }) => ({ problem: await alarmWatch.test(named(name)) }),
+    history: async () =>
+      alarmWatch
+        .history()
+        .map(({ alarm, sinceMs, endedAtMs }) => ({ ...alarm, sinceMs, endedAtMs }))
+        .reverse(),
+  };
+}
+
+async function destinationOf(
+  parts: PortParts,
+  { name, kind, target, secret, trusted }: ChannelRequest,
+): Promise<Destination> {
+  const known = parts.models.alarmChannels.all().find((one) => one.name === name && one.kind === kind);
+  if (secret !== undefined && kind !== 'webhook') throw malformed('Only a webhook has a secret.');
+  if (trusted && kind !== 'webhook') throw malformed('Only a webhook takes a CA certificate.');
+  const given = {
+    ...(secret !== undefined && { secret }),
+    ...(trusted !== undefined && { trust: trustIn(trusted) }),
+  };
+  if (target === undefined) {
+    if (known === undefined) throw malformed('Enter the address of the channel.');
+    if (Object.keys(given).length === 0 || known.sealed === null) return known;
+    return sealedWebhook(parts, { ...(await openWebhook(parts, known.sealed)), ...given }, known);
+  }
+  if (kind === 'webhook') return sealedWebhook(parts, { url: target, secret: null, ...given }, known);
+  if (kind === 'syslog') {
+    // A socket of the machine is for whoever may change its files.
+    if ((syslogAddress(target)?.way ?? 'unix') !== 'unix') return { target, sealed: null };
+    throw malformed('Write the syslog server as udp://HOST, tcp://HOST or tls://HOST, also with a port.');
+  }
+  const parsed = parseMailbox(target);
+  if (!parsed.ok) throw malformed('This is not a mail address.');
+  if (parts.models.people.domainOf(parsed.address.text) !== null)
+    return { target: parsed.address.text, sealed: null };
+  throw new AdminRefusal(
+    'not-allowed',
+    'Alarms name people and servers, and go in clear. Choose an address in one of your mail domains.',
+  );
+}
+
+function trustIn(file: { readonly base64: string } | null): string | undefined {
+  if (file === null) return undefined;
+  const certificates = certificatesInFile(Buffer.from(file.base64, 'base64'));
+  if (certificates.length === 0) throw malformed('The file contains no certificate.');
+  const pem = certificates.map(({ der }) => new X509Certificate(der).toString()).join('');
+  if (pem.length <= TRUST_CHARS_MAX) return pem;
+  throw malformed('The file contains too many certificates. The root CA or the issuing CA alone is enough.');
+}
+
+async function sealedWebhook(
+  parts: PortParts,
+  webhook: Webhook,
+  known: AlarmChannel | undefined,
+): Promise<Destination> {
+  const url = URL.parse(webhook.url);
+  if (
+    url === null ||
+    !['http:', 'https:'].includes(url.protocol) ||
+    url.username !== '' ||
+    url.password !== ''
+  )
+    throw malformed('Write the address of the webhook with https:// or http://, and without a user name.');
+  const text = JSON.stringify(webhook);
+  // Sealed again it would look like a change.
+  const before = known?.sealed ? await openWebhook(parts, known.sealed).catch(() => null) : null;
+  if (known && JSON.stringify(before) === text) return known;
+  const sealed = await parts.keys.sealToken({ purpose: 'server-password', data: Buffer.from(text, 'utf8') });
+  return { target: url.origin, sealed };
+}

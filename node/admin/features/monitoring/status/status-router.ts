@@ -1,0 +1,32 @@
+/** Procedures about the gateway's health: what runs, what waits, what is wrong and what to do. */
+
+import { read, router } from '#node/admin/server/api/trpc.ts';
+import type { GatewayStatus, StatusPort } from './status-types.ts';
+import { toldAlarms } from './told-alarms.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly status: StatusPort;
+  }
+}
+
+/** Every operator sees the alarms, but not whose keys and certificates they are about. */
+function withoutOwners(status: GatewayStatus): GatewayStatus {
+  const { undecidedKeys, ending } = status;
+  const hidden = (name: string): string => (name.includes('@') ? '…' : name);
+  return {
+    ...status,
+    undecidedKeys: { ...undecidedKeys, address: hidden(undecidedKeys.address) },
+    ending: ending && { ...ending, name: hidden(ending.name) },
+  };
+}
+
+export const statusProcedures = router({
+  overview: read({ access: 'signed-in', scope: 'gateway', past: false, discloses: 'nothing' }).query(
+    async ({ ctx }) => {
+      const whole = await ctx.ports.status.status();
+      const status = ctx.caller?.procedures.has('certificates.list') ? whole : withoutOwners(whole);
+      return { status, alarms: toldAlarms(status, Date.now()), sessions: ctx.signIn.sessions.count() };
+    },
+  ),
+});

@@ -1,0 +1,203 @@
+/** Health of the gateway: who answers on its socket or port, what the log says, what waits on disk. */
+
+import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { PdfWait } from '#domain/mail/stages.ts';
+import { limitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import { clusterGlance } from '#node/admin/features/system/cluster/cluster-summary.ts';
+import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { type AlarmSources, askSources } from '#node/admin/server/api/alarm-source.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import { readCounts } from '#node/cluster/shadow/counts-file.ts';
+import { isLocked } from '#node/host/supervisor/process-lock.ts';
+import { isUp, isWanted, PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
+import { type LineState, readLineState } from '#node/mail/protect/spool/pipeline-state.ts';
+import { lastDoubt } from '#node/mail/receive/cloud/unverified-connections.ts';
+import { endingSoon, endingsOf } from '#node/pki/ca/endings.ts';
+import { hsmConsole } from '#node/pki/hsm/client.ts';
+import { wrongCertificateFiles } from '#node/pki/tls/given-certificate.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { VERSION } from '#node/platform/runtime/version.ts';
+import { isQuarantined } from '#node/storage/queue/queue-state.ts';
+import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';
+import { authorityConcerns } from '#projections/authority-concerns.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { undecidedKeys } from '#projections/undecided-keys.ts';
+import type { GatewayStatus, ProcessStatus, StatusPort } from './status-types.ts';
+import { webmailHealth } from './webmail-health.ts';
+
+const AT_PORTS: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webmail'];
+
+export function statusPort(
+  parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view' | 'details'> },
+  sources: AlarmSources,
+): StatusPort {
+  const { settings, layout, ledger } = parts;
+  const hsm = hsmConsole(layout);
+  const glance = clusterGlance(parts, parts.cluster);
+  const endings = everySoOften(() => endingsOf(parts, Date.now(), 0));
+  const wrongFiles = everySoOften(() => wrongCertificateFiles(settings));
+  const firstEnds = everySoOften(() =>
+    Object.fromEntries(
+      endings()
+        .toReversed()
+        .map(({ what, endsAtMs }) => [what, endsAtMs]),
+    ),
+  );
+  return {
+    async status(how): Promise<GatewayStatus> {
+      const names = PROCESS_NAMES.filter((name) => isWanted(name, settings, layout));
+      const processes = await Promise.all(
+        names.map(async (name): Promise<ProcessStatus> => {
+          const detail = await faultOf(name, how?.quietly ?? false);
+          return { name, state: detail === '' ? 'ready' : 'down', sinceMs: null, detail };
+        }),
+      );
+      // Its clients wait for one that starts again; whoever asks for the status wants to know that it is away.
+      const hasLedger = processes.some(({ name, state }) => name === 'ledger' && state === 'ready');
+      const disk = statfsSync(layout.root);
+      const queue = listQueue(layout);
+      const held = heldMails(layout);
+      const quarantined = queue.deferred.filter(isQuarantined).length;
+      const undecided = undecidedKeys(parts.models, Date.now());
+      return {
+        node: settings.node,
+        hostname: settings.hostname,
+        version: VERSION,
+        tryOut: settings.tryOut,
+        ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(parts), ...wrongFiles()],
+        processes,
+        hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
+        log: hasLedger ? await logStatus(parts) : null,
+        spool: {
+          waiting: countOf(layout.spoolReady, '.sgf'),
+          held: held.length + quarantined,
+          damaged: held.filter(({ holdId }) => isDamaged(holdId)).length,
+          undecided: held.filter((one) => !isDamaged(one.holdId) && !one.held?.pdfWait).length + quarantined,
+          freeBytes: disk.bavail * disk.bsize,
+          freeBytesMin: settings.receive.freeBytesMin,
+        },
+        queue: {
+          waiting: queue.fresh.length + queue.deferred.length,
+          deferred: queue.deferred.length,
+          oldestMs: queue.deferred.find((state) => !isQuarantined(state))?.queuedAtMs ?? null,
+        },
+        line: withPdfWaits(readLineState(layout), held),
+        undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
+        ending: endingSoon(endings(), Date.now()),
+        firstEndsMs: firstEnds(),
+        backupAtMs: parts.models.backups.lastTested(settings.node)?.begunAt ?? null,
+        hasMailDomain: [...parts.models.people.domains()].length > 0,
+        cloudDoubt: lastDoubt(layout, Date.now()),
+        webmail: webmailHealth(layout, queue),
+        approvalsWaiting: approvalsWaiting(parts.models.approvals),
+        seats: parts.models.people.seats(),
+        directories: directoryConcerns(parts.models.directories.all(), Date.now()),
+        authorities: authorityConcerns(parts.models.authorities, Date.now()),
+        copies: isWanted('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
+        limits: limitRows(parts.models.door.limits, settings).filter(({ from }) => from === 'log'),
+        listeners: settings.receive.listeners.map(({ name, address, port, zone }) => ({
+          name,
+          address,
+          port,
+          zone,
+        })),
+        cluster: hasLedger ? await glance().catch(() => null) : null, // The process list tells it.
+        topicAlarms: await askSources(sources, Date.now()),
+      };
+    },
+  };
+
+  async function faultOf(name: ProcessName, quietly: boolean): Promise<string> {
+    const runs =
+      quietly && AT_PORTS.includes(name) ? isLocked(layout.root, name) : await isUp(name, settings, layout);
+    if (!runs) return 'does not answer';
+    return name === 'receive' && spoolIsBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
+  }
+
+  async function logStatus({ ledger: from }: Pick<PortParts, 'ledger'>): Promise<GatewayStatus['log']> {
+    try {
+      const [status, head] = await Promise.all([from.status(), ledger.head()]);
+      return {
+        mode: status.mode,
+        head: head.position.toString(),
+        headHash: Buffer.from(head.hash).toString('hex'),
+        writable: status.writable,
+        reason: status.reason,
+        damagedAt: status.damagedAt?.toString() ?? null,
+        notice: status.notice,
+      };
+    } catch {
+      return null; // The process list tells it.
+    }
+  }
+}
+
+const ENDINGS_MS = 60_000; // They are days away; the page asks every five seconds.
+
+function everySoOften<T>(look: () => T): () => T {
+  let last: { readonly found: T; readonly atMs: number } | null = null;
+  return () => {
+    if (last === null || performance.now() - last.atMs > ENDINGS_MS)
+      last = { found: look(), atMs: performance.now() };
+    return last.found;
+  };
+}
+
+const PDF_WAITS: Readonly<Record<PdfWait['why'], (what: string) => string>> = {
+  registration: () => '', // The partner's turn: nothing is to be mended.
+  quorum: (what) => `the password of ${what} has to be made first, and the log takes no changes now`,
+  messenger: (what) => `the messenger has not taken the password of ${what} yet`,
+};
+
+const waitText = ({ why, isMailbox }: PdfWait): string =>
+  PDF_WAITS[why](isMailbox ? 'a mailbox in webmail' : 'a PDF');
+
+/** Held mails that wait for the gateway, not for a person, are told beside those in the line. */
+function withPdfWaits(line: LineState, held: ReturnType<typeof heldMails>): LineState {
+  const reasons = held.flatMap(({ held: mail }) => (mail?.pdfWait ? [waitText(mail.pdfWait)] : []));
+  const counts = Object.entries(Object.groupBy(reasons, (reason) => reason));
+  const waits = counts.flatMap(([reason, all = []]) =>
+    reason === '' ? [] : [{ reason, mails: all.length }],
+  );
+  return { ...line, waits: [...line.waits, ...waits] };
+}
+
+/** `receive` tells it by a file: there is no other way from there to here. */
+function spoolIsBroken(layout: Layout): boolean {
+  try {
+    const told = JSON.parse(readFileSync(join(layout.trace, 'receive.state.json'), 'utf8')) as {
+      state?: string;
+    };
+    return told.state === 'broken';
+  } catch {
+    return false; // Not told yet.
+  }
+}
+
+function countOf(folder: string, ending: string): number {
+  return existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(ending)).length : 0;
+}
+
+/** Nothing waits for a second person where none is needed any more. */
+const approvalsWaiting = (approvals: ReadModels['approvals']): number =>
+  approvals
+    .open(Date.now())
+    .filter(({ status, facts }) => status === 'asked' && approvals.isDemandedFor(facts.act)).length;
+
+/** The settings name an organisation, and only the log knows which there are: mail of such a listener is signed for nobody. */
+function unboundListeners({ settings, models }: PortParts): GatewayStatus['ignoredSettings'] {
+  const known = models.organisations.names();
+  return settings.receive.listeners.flatMap(({ organisation, name }) =>
+    organisation === undefined || known.includes(organisation)
+      ? []
+      : [
+          {
+            place: `receive.listeners, ${name}: organisation`,
+            problem: `there is no organisation '${organisation}'; mail that comes in there is not signed`,
+          },
+        ],
+  );
+}

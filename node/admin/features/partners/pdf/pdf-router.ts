@@ -1,0 +1,111 @@
+/** Procedures about PDF mail: passwords of pairs, policy, templates, figures. */
+
+import { z } from 'zod';
+import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
+import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
+import { templateSchema } from '#domain/partners/pdf/template-record.ts';
+import { pageInput } from '#node/admin/server/api/page-input.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import type { PdfAdminPort } from './pdf-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly pdf: PdfAdminPort;
+  }
+}
+
+const ADDRESS_CHARS_MAX = 320;
+const recipient = line(ADDRESS_CHARS_MAX).min(3);
+/** An address, or `*`. */
+const sender = line(ADDRESS_CHARS_MAX).min(1);
+const pair = z.strictObject({ sender, recipient });
+const domain = line(253).min(1);
+
+export const pdfProcedures = router({
+  pairs: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        ...pageInput('sender', 'recipient', 'state', 'sinceMs'),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.pdf.pairs(input)),
+
+  pair: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(pair)
+    .query(({ ctx, input }) => ctx.ports.pdf.pair(input)),
+
+  /** The password in clear: recorded with its reason, then shown. */
+  show: change({
+    access: 'partners',
+    scope: 'organisation',
+    discloses: { recordedAs: 'PdfPasswordShown' },
+    dangerous: true,
+  })
+    .input(pair.extend({ number: z.number().int().positive(), reason }))
+    .mutation(forwardTo((ports) => ports.pdf.show)),
+
+  reset: change({ access: 'partners', scope: 'organisation', discloses: 'nothing' })
+    .input(pair.extend({ reason }))
+    .mutation(forwardTo((ports) => ports.pdf.reset)),
+
+  resendNotice: change({ access: 'partners', scope: 'organisation', discloses: 'nothing' })
+    .input(pair.extend({ reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.pdf.resendNotice)),
+
+  unlock: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
+    .input(pair.extend({ reason }))
+    .mutation(forwardTo((ports) => ports.pdf.unlock)),
+
+  statistics: read({
+    access: 'partners',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.pdf.statistics()),
+
+  policy: read({
+    access: 'rules',
+    roles: ['policy-operator', 'user-operator'],
+    alsoIn: ['partners'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.pdf.policy()),
+
+  setPolicy: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ policy: pdfPolicySchema, reason }))
+    .mutation(forwardTo((ports) => ports.pdf.setPolicy)),
+
+  templates: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.pdf.templates(),
+  ),
+
+  preview: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        domain,
+        template: templateSchema,
+        language: z.enum(PDF_LANGUAGES),
+        sheet: z.enum(['cover', 'last', 'mail', 'notice', 'invitation']),
+      }),
+    )
+    .mutation(({ ctx, input }) => ctx.ports.pdf.preview(input)),
+
+  setTemplate: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ domain, template: templateSchema, reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.pdf.setTemplate)),
+
+  removeTemplate: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ domain, reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.pdf.removeTemplate)),
+});

@@ -1,0 +1,99 @@
+/** Procedures about webmail. */
+
+import { z } from 'zod';
+import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
+import { pageInput } from '#node/admin/server/api/page-input.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import type { WebmailPort } from './webmail-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly webmail: WebmailPort;
+  }
+}
+
+const name = line(40);
+const address = line(320).min(3);
+
+export const webmailProcedures = router({
+  servers: read({
+    access: 'mail-flow',
+    roles: ['network-operator', 'user-operator'],
+    alsoIn: ['partners'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.webmail.servers()),
+  addServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, token: z.string().max(2000), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.webmail.addServer)),
+  removeServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ name, reason }))
+    .mutation(({ ctx, input }) => ctx.ports.webmail.removeServer(input, actorOf(ctx, input.reason))),
+  policy: read({
+    access: 'rules',
+    roles: ['policy-operator', 'network-operator', 'user-operator'],
+    alsoIn: ['mail-flow', 'partners'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.webmail.policy()),
+  setPolicy: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ policy: webmailPolicySchema, reason }))
+    .mutation(forwardTo((ports) => ports.webmail.setPolicy)),
+
+  accounts: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        ...pageInput('address', 'state'),
+        state: z.enum(['invited', 'told', 'chosen', 'closed']).nullable().default(null),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.webmail.accounts(input)),
+  history: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ address }))
+    .query(({ ctx, input }) => ctx.ports.webmail.history(input)),
+  /** The new password in clear: recorded with its reason, then shown. */
+  resetPassword: change({
+    access: 'partners',
+    scope: 'gateway',
+    discloses: { recordedAs: 'WebmailPasswordReset' },
+    dangerous: true,
+  })
+    .input(z.strictObject({ address, reason }))
+    .mutation(forwardTo((ports) => ports.webmail.resetPassword)),
+  reopen: change({
+    access: 'partners',
+    scope: 'gateway',
+    discloses: { recordedAs: 'WebmailPasswordReset' },
+    dangerous: true,
+  })
+    .input(z.strictObject({ address, reason }))
+    .mutation(forwardTo((ports) => ports.webmail.reopen)),
+  close: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ address, reason }))
+    .mutation(forwardTo((ports) => ports.webmail.close)),
+  removeSecondStep: change({ access: 'partners', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ address, reason }))
+    .mutation(forwardTo((ports) => ports.webmail.removeSecondStep)),
+  recall: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ spoolId: line(100).min(1), recipient: address, reason }))
+    .mutation(forwardTo((ports) => ports.webmail.recall)),
+  statistics: read({
+    access: 'partners',
+    roles: ['user-operator', 'network-operator', 'policy-operator'],
+    alsoIn: ['mail-flow', 'rules'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.webmail.statistics()),
+});

@@ -1,0 +1,58 @@
+/** Webmail for the management: from the read model; changes by the deciders. */
+
+import { WEBMAIL_POLICY_STREAM, webmailPolicyDecider } from '#domain/partners/webmail/webmail-policy.ts';
+import {
+  type WebmailServerCommand,
+  webmailServerDecider,
+  webmailServerStream,
+} from '#domain/partners/webmail/webmail-server.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
+import { accountsPort, type WebmailParts } from './accounts.ts';
+import { recallPort } from './recall.ts';
+import type { WebmailPort } from './webmail-types.ts';
+
+export function webmailPort(parts: WebmailParts): WebmailPort {
+  const { models, keys, layout } = parts;
+  const sealed = (secret: string): Promise<string> =>
+    keys
+      .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
+      .catch((error: Error) => {
+        throw unavailable(error);
+      });
+  const send = async (name: string, command: WebmailServerCommand, by: Actor): Promise<void> => {
+    await perform(parts, webmailServerDecider, webmailServerStream(name), command, by);
+  };
+  return {
+    ...accountsPort(parts),
+    ...recallPort(parts),
+    async servers() {
+      const found = new Map(readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]));
+      return models.webmail.servers().map(({ name, host, port, since }) => {
+        return { name, host, port, sinceMs: since, health: found.get(name) ?? null };
+      });
+    },
+    async addServer({ name, token: text }, by) {
+      const token = readToken(text);
+      if (!token)
+        throw new AdminRefusal('malformed', 'This is not the whole token that the webmail server has shown.');
+      const { host, port, fingerprint, secret } = token;
+      const { certificate, key } = await makeTlsIdentity(`gateways at ${name}`, by.atMs);
+      const server = {
+        ...{ host, port, fingerprint, certificate },
+        secret: await sealed(secret),
+        key: await sealed(key),
+      };
+      await send(name, { type: 'AddWebmailServer', name, server, at: by.atMs }, by);
+    },
+    removeServer: ({ name }, by) => send(name, { type: 'RemoveWebmailServer', at: by.atMs }, by),
+    policy: async () => models.webmail.policy,
+    async setPolicy({ policy }, by) {
+      const command = { type: 'SetWebmailPolicy', policy, at: by.atMs } as const;
+      await perform(parts, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, by);
+    },
+  };
+}

@@ -1,0 +1,98 @@
+/** Procedures about our own certification authorities. */
+import { z } from 'zod';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { AuthoritiesPort } from './authorities-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly authorities: AuthoritiesPort;
+  }
+}
+
+const FILE_BASE64_MAX = 1024 * 1024; // A key with its chain is below 20 KB.
+const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root for many years.
+
+const keyFile = z.strictObject({
+  base64: z.base64().max(FILE_BASE64_MAX),
+  password: z.string().min(1).max(1024),
+  reason,
+});
+
+const fileOf = ({ base64, password }: z.infer<typeof keyFile>) => ({
+  p12: Buffer.from(base64, 'base64'),
+  password,
+});
+
+export const authoritiesProcedures = router({
+  list: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.authorities.list()),
+
+  createIssuing: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ purpose: z.enum(['people', 'servers']).default('people'), reason }))
+    .mutation(forwardTo((ports) => ports.authorities.createIssuing)),
+
+  saveKey: change({
+    access: 'private-keys',
+    scope: 'gateway',
+    discloses: { recordedAs: 'PrivateKeyExported' },
+    dangerous: true,
+    approval: 'take-root-key',
+  })
+    .input(z.strictObject({ password: z.string().min(KEY_PASSWORD_CHARS_MIN).max(1024), reason }))
+    .mutation(async ({ ctx, input: { password, reason: why } }) => {
+      const { bytes, ...file } = await ctx.ports.authorities.saveKey({ password }, actorOf(ctx, why));
+      return { ...file, base64: Buffer.from(bytes).toString('base64') };
+    }),
+
+  removeKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(keyFile)
+    .mutation(({ ctx, input }) => ctx.ports.authorities.removeKey(fileOf(input), actorOf(ctx, input.reason))),
+
+  lendKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(keyFile)
+    .mutation(({ ctx, input }) => ctx.ports.authorities.lendKey(fileOf(input), actorOf(ctx, input.reason))),
+
+  undecided: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.authorities.undecided()),
+
+  decide: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ id: line(100).min(4), trust: z.enum(['trusted', 'distrusted']), reason }))
+    .mutation(forwardTo((ports) => ports.authorities.decide)),
+
+  requestForPerson: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ address: line(320).min(3), reason }))
+    .mutation(forwardTo((ports) => ports.authorities.requestForPerson)),
+
+  requests: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.authorities.requests()),
+
+  requestAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ reason }))
+    .mutation(({ ctx, input }) => ctx.ports.authorities.requestAuthority(actorOf(ctx, input.reason))),
+
+  dropRequest: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), reason }))
+    .mutation(forwardTo((ports) => ports.authorities.dropRequest)),
+
+  installAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ base64: z.base64().max(FILE_BASE64_MAX), reason }))
+    .mutation(({ ctx, input }) => {
+      const bytes = Buffer.from(input.base64, 'base64');
+      return ctx.ports.authorities.installAuthority({ bytes }, actorOf(ctx, input.reason));
+    }),
+});

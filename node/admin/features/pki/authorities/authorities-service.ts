@@ -1,0 +1,70 @@
+/** Our own certification authorities, from the read models and the log. */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { linesOfCrl } from '#domain/pki/certificates/authority.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { clockOf, metaOf, type PortParts, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { readIssuing } from '#node/pki/ca/own-authority.ts';
+import { errorCode } from '#node/storage/ledger/execute.ts';
+import type { AuthoritiesParts } from './authorities-deps.ts';
+import type { AuthoritiesPort, AuthorityRow } from './authorities-types.ts';
+import { companyRootPort } from './company-root.ts';
+import { rootKeyPort } from './root-key.ts';
+import { undecidedPort } from './undecided-authorities.ts';
+
+export function authoritiesPort(parts: AuthoritiesParts): AuthoritiesPort {
+  return {
+    list: () => listAuthorities(parts),
+    async createIssuing({ purpose }, by) {
+      const made = await parts.authority.createIssuing(purpose, metaOf(by)).catch((error: Error) => {
+        throw errorCode(error) === 'no-such-key' ? rootKeyAway() : unavailable(error);
+      });
+      await seen(parts);
+      return made;
+    },
+    ...rootKeyPort(parts),
+    ...companyRootPort(parts),
+    ...undecidedPort(parts),
+  };
+}
+
+const rootKeyAway = (): AdminRefusal =>
+  new AdminRefusal('not-allowed', "The root's private key is in your safe. Bring it back for an hour first.");
+
+async function listAuthorities(parts: PortParts): Promise<AuthorityRow[]> {
+  const { models, ledger } = parts;
+  const { state } = await readIssuing({ ledger });
+  const nowMs = clockOf(parts);
+  const inUse = new Map<string, number>();
+  for (const { authorityId, status, facts } of models.certificates.all()) {
+    if (authorityId === null || status !== 'known' || facts.notAfter < nowMs) continue;
+    inUse.set(authorityId, (inUse.get(authorityId) ?? 0) + 1);
+  }
+  return [...models.authorities.authorities()].map((authority): AuthorityRow => {
+    const { authorityId, purpose = 'root', sha256, der, notAfter, crlUrl } = authority.facts;
+    const { subject, issuer } = readCertificate(fromBase64Url(der));
+    const { crl, keyIsAway } = authority;
+    return {
+      authorityId,
+      certificate: `smime/${sha256}`,
+      name: commonName(subject),
+      issuer: commonName(issuer),
+      purpose,
+      issues: (['people', 'servers'] as const).filter((one) => state[one] === authorityId),
+      notAfterMs: notAfter,
+      revoked: models.certificates.get(sha256)?.status === 'revoked',
+      key: keyIsAway ? 'away' : 'here',
+      inUse: inUse.get(authorityId) ?? 0,
+      listUrl: crlUrl,
+      list: crl && {
+        number: crl.number,
+        nextUpdateMs: crl.nextUpdate,
+        lines: linesOfCrl(authority, crl.thisUpdate).length,
+      },
+    };
+  });
+}
+
+const commonName = (name: DistinguishedName): string => attributeValues(name, OID.commonName)[0] ?? '';

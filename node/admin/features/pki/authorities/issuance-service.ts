@@ -1,0 +1,118 @@
+/** Profiles and mass re-issue for the management. */
+
+import { foldStream } from '#domain/kernel/decider.ts';
+import {
+  ALL_DOMAINS,
+  certificateProfileDecider,
+  profileStream,
+} from '#domain/pki/certificates/certificate-profile.ts';
+import {
+  REISSUE_STREAM,
+  type Reissue,
+  type ReissuePlan,
+  reissueDecider,
+} from '#domain/pki/certificates/reissue.ts';
+import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, refusal } from '#node/admin/server/api/service-deps.ts';
+import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
+import { issuedAt } from '#node/pki/ca/equipment.ts';
+import { readIssuing } from '#node/pki/ca/own-authority.ts';
+import { peopleToReissue } from '#projections/reissue-work.ts';
+import type { IssuancePort, ProfileRow, ReissueProgress } from './issuance-types.ts';
+
+export function issuancePort(parts: PortParts): IssuancePort {
+  const { ledger, models } = parts;
+  const stateNow = async (): Promise<Reissue> =>
+    foldStream(reissueDecider, await ledger.readStream(REISSUE_STREAM));
+  const left = (scope: ReissuePlan['scope'], before: number): number =>
+    [...peopleToReissue(models, scope, before, issuedAt)].length;
+  const tell = (command: Parameters<typeof reissueDecider.decide>[0], by: Parameters<typeof perform>[4]) =>
+    perform(parts, reissueDecider, REISSUE_STREAM, command, by);
+
+  return {
+    async profiles() {
+      const domains = [ALL_DOMAINS, ...[...models.people.domains()].map(({ domain }) => domain)];
+      const rows = await Promise.all(
+        domains.map(async (domain): Promise<ProfileRow[]> => {
+          const stored = await ledger.readStream(profileStream(domain));
+          const profile = foldStream(certificateProfileDecider, stored);
+          return profile ? [{ domain, profile }] : [];
+        }),
+      );
+      return rows.flat();
+    },
+    async setProfile({ domain, profile }, by) {
+      if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
+      const { organization } = profile;
+      if (organization && !isOrganizationIdentifier(organization.identifier)) {
+        throw new AdminRefusal(
+          'malformed',
+          'Write the registration number with its register and country, as in NTRNL-12345678 or VATDE-123456789.',
+        );
+      }
+      const command = { type: 'SetCertificateProfile' as const, domain, profile, at: by.atMs };
+      await perform(parts, certificateProfileDecider, profileStream(domain), command, by);
+    },
+    async removeProfile({ domain }, by) {
+      const command = { type: 'RemoveCertificateProfile' as const, at: by.atMs };
+      await perform(parts, certificateProfileDecider, profileStream(domain), command, by);
+    },
+    async reissue() {
+      const state = await stateNow();
+      return state.status === 'none' ? null : progressOf(state, left);
+    },
+    countReissue: async ({ scope }) => left(scope, Number.POSITIVE_INFINITY),
+    async beginReissue(plan, by) {
+      const { scope } = plan;
+      const { people: issues } = (await readIssuing({ ledger })).state;
+      if (scope.kind === 'authority' && scope.authorityId === issues) {
+        throw new AdminRefusal(
+          'not-allowed',
+          'This authority would issue the new certificates, too. Make a new issuing CA first.',
+        );
+      }
+      const people = left(scope, by.atMs);
+      if (people === 0) throw refusal('nobody-to-do');
+      const about = { scope: wordOf(scope), people: String(people) };
+      await withConsent(parts, { act: 'reissue-certificates', about, exactly: plan }, by, () =>
+        tell({ type: 'BeginReissue', plan, people, at: by.atMs }, by),
+      );
+    },
+    async pauseReissue(by) {
+      await tell({ type: 'PauseReissue', after: 'operator', at: by.atMs }, by);
+    },
+    async resumeReissue({ perMinute }, by) {
+      await tell({ type: 'ResumeReissue', perMinute, at: by.atMs }, by);
+    },
+    async cancelReissue(by) {
+      const state = await stateNow();
+      const done = state.status === 'none' ? 0 : progressOf(state, left).done;
+      await tell({ type: 'EndReissue', done, failed: [], cancelled: true, at: by.atMs }, by);
+    },
+  };
+}
+
+function progressOf(
+  state: Exclude<Reissue, { status: 'none' }>,
+  left: (scope: ReissuePlan['scope'], before: number) => number,
+): ReissueProgress {
+  const { status, plan, people, begunAt } = state;
+  const hasEnded = status === 'ended';
+  return {
+    state: status,
+    plan,
+    people,
+    done: hasEnded ? state.done : Math.max(0, people - left(plan.scope, begunAt)),
+    begunAtMs: begunAt,
+    endedAtMs: hasEnded ? state.endedAt : null,
+    afterFirst: status === 'paused' && state.after === 'first-stage',
+    cancelled: hasEnded && state.cancelled,
+    failed: hasEnded ? state.failed : [],
+  };
+}
+
+function wordOf(scope: ReissuePlan['scope']): string {
+  if (scope.kind === 'all') return '*';
+  return scope.kind === 'domain' ? scope.domain : scope.authorityId;
+}

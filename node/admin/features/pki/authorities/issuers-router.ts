@@ -1,0 +1,46 @@
+/** Procedures about authorities of others that issue our people's certificates by themselves. */
+import { z } from 'zod';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { IssuersPort } from './issuers-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly issuers: IssuersPort;
+  }
+}
+
+const domain = line(253).min(1);
+
+export const issuersProcedures = router({
+  list: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.issuers.list()),
+
+  set: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        domain,
+        protocol: z.enum(['est', 'acme']),
+        url: line(500).min(1),
+        user: line(200).min(1).nullable().default(null),
+        password: z.string().min(1).max(500).optional(),
+        contact: line(320).min(3).nullable().default(null),
+        identity: z.string().max(100_000).nullish(),
+        trust: z.string().max(100_000).nullable().default(null),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.issuers.set)),
+
+  remove: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, reason }))
+    .mutation(forwardTo((ports) => ports.issuers.remove)),
+
+  request: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ address: line(320).min(3), reason }))
+    .mutation(forwardTo((ports) => ports.issuers.request)),
+});

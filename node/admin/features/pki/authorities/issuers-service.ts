@@ -1,0 +1,182 @@
+/** Authorities of others that issue, for the management: from the read models; changes by their decider, passwords by way of `keys`. */
+
+import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
+import {
+  type AcmeAccount,
+  EXTERNAL_ISSUERS_STREAM,
+  type ExternalIssuer,
+  externalIssuersDecider,
+  issuerOfAddress,
+  type TlsIdentity,
+} from '#domain/pki/certificates/external-issuers.ts';
+import type { ExternalRequest } from '#domain/pki/certificates/external-request.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  metaOf,
+  type PortParts,
+  perform,
+  refusal,
+  seen,
+  unavailable,
+} from '#node/admin/server/api/service-deps.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { askIssuer } from '#node/pki/ca/ask-issuer.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
+import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
+import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { IssuerChange, IssuerRow, IssuersPort } from './issuers-types.ts';
+
+const PROBLEMS_TOLD_MAX = 20;
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+
+interface Parts extends PortParts {
+  readonly fetch: Pick<FetchPort, 'exchange'>;
+  readonly nowMs: () => number;
+}
+
+export function issuersPort(parts: Parts): IssuersPort {
+  const { models, keys } = parts;
+  const { externalIssuing } = models;
+
+  async function userOf(
+    { domain, user, password }: IssuerChange,
+    url: string,
+  ): Promise<ExternalIssuer['user']> {
+    if (user === null) return null;
+    if (password === undefined) {
+      // Only for the server that it was given for: another one would get to know it.
+      const known = issuerAt(domain, url);
+      if (known?.user?.name === user) return known.user;
+      throw new AdminRefusal('not-allowed', 'Enter the password of this user, too.');
+    }
+    return { name: user, password: await sealedSecret(password) };
+  }
+
+  const issuerAt = (domain: string, url: string): ExternalIssuer | undefined =>
+    externalIssuing.issuers.find((one) => one.domain === domain && one.url === url);
+
+  const sealedSecret = (secret: string): Promise<string> =>
+    keys
+      .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
+      .catch((error: Error) => {
+        throw unavailable(error);
+      });
+
+  /** The key stays: orders that are open belong to it. */
+  async function accountOf({ domain, contact }: IssuerChange, url: string): Promise<AcmeAccount> {
+    const known = issuerAt(domain, url)?.account;
+    if (known) return { ...known, contact };
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    return { contact, key: await sealedSecret(JSON.stringify(privateKey.export({ format: 'jwk' }))) };
+  }
+
+  async function identityOf({ domain, identity }: IssuerChange, url: string): Promise<TlsIdentity | null> {
+    if (identity === undefined) return issuerAt(domain, url)?.identity ?? null;
+    if (identity === null) return null;
+    const certificate = (identity.match(CERTIFICATE) ?? []).join('\n');
+    if (!belongTogether(certificate, identity)) {
+      const text = 'The file must hold a certificate and its private key (PEM), the key without a password.';
+      throw new AdminRefusal('malformed', text);
+    }
+    return { certificate, key: await sealedSecret(identity.replace(CERTIFICATE, '')) };
+  }
+
+  return {
+    list: async () => externalIssuing.issuers.map((issuer) => rowOf(parts, issuer)),
+    async set(change, by) {
+      const { domain, protocol, trust } = change;
+      if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
+      const url = CONNECTORS[protocol].addressOf(change.url);
+      if (url === null) {
+        throw new AdminRefusal('malformed', 'The address must begin with https://, and hold no password.');
+      }
+      if (trust !== null && !hasCertificate(trust)) {
+        throw new AdminRefusal('malformed', 'There is no certificate in the file of the authority.');
+      }
+      if (change.contact !== null && protocol !== 'acme') {
+        throw new AdminRefusal('malformed', 'Only an ACME server is told an address to write to.');
+      }
+      const identity = protocol === 'est' ? await identityOf(change, url) : null;
+      const issuer = {
+        ...{ domain, protocol, url, trust },
+        user: await userOf(change, url),
+        ...(protocol === 'acme' && { account: await accountOf(change, url) }),
+        ...(identity && { identity }),
+      };
+      const command = { type: 'SetExternalIssuer', ...issuer, at: by.atMs } as const;
+      await perform(parts, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
+    },
+    async remove({ domain }, by) {
+      const command = { type: 'RemoveExternalIssuer', domain, at: by.atMs } as const;
+      await perform(parts, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
+    },
+    async request(request, by) {
+      const address = addressOf(request.address);
+      const issuer = issuerOfAddress(externalIssuing.issuers, address);
+      if (!issuer) {
+        throw new AdminRefusal(
+          'not-allowed',
+          'No other authority is chosen for this mail domain. See: sealgate authorities connect',
+        );
+      }
+      const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
+      const ports = { ...parts, seen: () => seen(parts) };
+      const end = await askIssuer(ports, caSettingsOf(parts.settings), issuer, person, metaOf(by)).catch(
+        (error: Error) => {
+          throw unavailable(error);
+        },
+      );
+      await seen(parts);
+      if (end.kind !== 'not-possible') return end;
+      throw refusal(end.refusal === 'not-our-domain' ? 'not-ours' : end.refusal);
+    },
+  };
+}
+
+function rowOf({ models, nowMs }: Parts, issuer: ExternalIssuer): IssuerRow {
+  const { domain, protocol, url, trust, user, account, identity } = issuer;
+  const { issuers, requests } = models.externalIssuing;
+  const ofThis = [...requests].filter(([address]) => issuerOfAddress(issuers, address) === issuer);
+  const problems = ofThis.flatMap(([address, request]) => {
+    const why = whyNot(request);
+    return why === '' ? [] : [{ address, why }];
+  });
+  const isGood = (one: (typeof ofThis)[number][1]): boolean =>
+    one.status === 'answered' &&
+    one.notAfter > nowMs() &&
+    models.certificates.get(one.certificate)?.status === 'known';
+  return {
+    domain,
+    protocol,
+    url,
+    trust,
+    user: user?.name ?? null,
+    contact: account?.contact ?? null,
+    identityUntilMs: identity ? new X509Certificate(identity.certificate).validToDate.getTime() : null,
+    issued: ofThis.filter(([, request]) => isGood(request)).length,
+    waiting: ofThis.filter(([, { status }]) => status === 'waiting').length,
+    problems: problems.slice(0, PROBLEMS_TOLD_MAX),
+    ...(problems.length > PROBLEMS_TOLD_MAX && { moreProblems: problems.length - PROBLEMS_TOLD_MAX }),
+  };
+}
+
+/** Empty: nothing stands in the way. */
+function whyNot(request: ExternalRequest): string {
+  if (!('why' in request)) return '';
+  if (request.why !== '' || request.status !== 'waiting') return request.why;
+  const problem = readOrder(request.resume)?.problem;
+  return problem === undefined ? '' : `the mail that proves the address does not count: ${problem}`;
+}
+
+function belongTogether(certificate: string, key: string): boolean {
+  try {
+    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
+  } catch {
+    return false;
+  }
+}
+
+const hasCertificate = (pem: string): boolean => certificatesInFile(Buffer.from(pem)).length > 0;

@@ -1,0 +1,69 @@
+/** Authorities that vouched for signed mail and that nobody has decided on, as all gateways have seen them. */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
+import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { seen } from '#node/admin/server/api/service-deps.ts';
+import { meantBy } from '#node/admin/server/api/short-id.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
+import type { AuthoritiesParts } from './authorities-deps.ts';
+import type { AuthoritiesPort, UndecidedAuthority } from './authorities-types.ts';
+
+export function undecidedPort(parts: AuthoritiesParts): Pick<AuthoritiesPort, 'undecided' | 'decide'> {
+  return {
+    undecided: async () => (await undecidedIn(parts)).map(rowOf),
+    async decide({ id, trust }, by) {
+      const all = await undecidedIn(parts);
+      const candidates = all.map((one) => ({ id: `smime/${one.sha256}`, recipients: [], one }));
+      const { one } = meantBy(id, candidates, 'No such authority waits for a decision.');
+      const entry = await importCertificate(parts, readCertificate(fromBase64Url(one.der)), null, by, 0);
+      if (entry.outcome === 'refused') throw new AdminRefusal('not-allowed', entry.note);
+      await seen(parts);
+      const known = parts.models.certificates.get(one.sha256);
+      if (!known) throw new Error('an authority that was imported is not known');
+      await trustCertificate(parts, known, trust, by);
+    },
+  };
+}
+
+/** The latest first. */
+async function undecidedIn({ askGateways, models }: AuthoritiesParts): Promise<SeenAuthority[]> {
+  const isDecided = ({ sha256 }: SeenAuthority): boolean => {
+    const known = models.certificates.get(sha256);
+    const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
+    return isTrusted || known?.trust === 'distrusted' || known?.status === 'revoked';
+  };
+  const seenBy = (await askGateways({ ask: 'authorities' })).flatMap(({ sources }) => sources ?? []);
+  const all = new Map<string, SeenAuthority>();
+  for (const one of seenBy.flatMap(({ authorities = [] }) => authorities)) {
+    const other = all.get(one.sha256);
+    all.set(one.sha256, other ? together(other, one) : one);
+  }
+  return [...all.values()].filter((one) => !isDecided(one)).sort((a, b) => b.lastAtMs - a.lastAtMs);
+}
+
+/** By two gateways. */
+const together = (a: SeenAuthority, b: SeenAuthority): SeenAuthority => ({
+  ...a,
+  addresses: [...new Set([...a.addresses, ...b.addresses])],
+  mails: a.mails + b.mails,
+  firstAtMs: Math.min(a.firstAtMs, b.firstAtMs),
+  lastAtMs: Math.max(a.lastAtMs, b.lastAtMs),
+});
+
+function rowOf({ sha256, der, addresses, mails, firstAtMs, lastAtMs }: SeenAuthority): UndecidedAuthority {
+  const facts = factsOfCertificate(readCertificate(fromBase64Url(der)), null);
+  return {
+    id: `smime/${sha256}`,
+    name: facts.subject,
+    issuer: facts.issuer,
+    notBeforeMs: facts.notBefore,
+    notAfterMs: facts.notAfter,
+    addresses,
+    mails,
+    firstAtMs,
+    lastAtMs,
+  };
+}

@@ -1,0 +1,274 @@
+/** Procedures about keys and certificates: find, import, export, decide about trust, revoke. */
+
+import { TRPCError } from '@trpc/server';
+import { z } from 'zod';
+import { PROFILE_NAMES } from '#domain/pki/partners/partner.ts';
+import { TAG_MARKS } from '#domain/pki/partners/reach.ts';
+import { pageInput } from '#node/admin/server/api/page-input.ts';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
+import type { CertificatesPort, ExportedFile } from './certificates-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly certificates: CertificatesPort;
+  }
+}
+
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // 5,000 certificates in one file; more come in several.
+const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
+const FILE_NAME_CHARS_MAX = 255;
+const PASSWORD_CHARS_MAX = 1024; // Of a PKCS#12 file, made by whatever program.
+
+const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, 'an id of a certificate or key');
+
+const file = z.strictObject({
+  fileName: line(FILE_NAME_CHARS_MAX),
+  base64: z.base64().max(FILE_BASE64_MAX),
+  password: z.string().max(PASSWORD_CHARS_MAX).default(''),
+});
+
+const asBase64 = (file: ExportedFile) => ({
+  fileName: file.fileName,
+  mediaType: file.mediaType,
+  base64: Buffer.from(file.bytes).toString('base64'),
+});
+
+export const certificatesProcedures = router({
+  list: read({
+    access: 'certificates',
+    alsoIn: ['authorities', 'private-keys'],
+    scope: 'organisation',
+    past: true,
+    discloses: 'nothing',
+  })
+    .input(
+      z.strictObject({
+        ...pageInput('address', 'notAfterMs'),
+        kind: z.enum(['own', 'partner', 'authority']).nullable().default(null),
+        technology: z.enum(['smime', 'openpgp']).nullable().default(null),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.certificates.list(input)),
+
+  get: read({
+    access: 'certificates',
+    alsoIn: ['authorities', 'private-keys'],
+    scope: 'organisation',
+    past: true,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ id }))
+    .query(async ({ ctx, input }) => {
+      const found = await ctx.ports.certificates.get(input.id);
+      if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such certificate or key' });
+      return found;
+    }),
+
+  /** By POST, since the file is in it. */
+  look: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', storesResponse: true })
+    .input(file)
+    .mutation(({ ctx, input: { fileName, base64, password } }) => {
+      return ctx.ports.certificates.look({ fileName, bytes: Buffer.from(base64, 'base64'), password });
+    }),
+
+  import: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', storesResponse: true })
+    .input(file.extend({ reason: optionalReason }))
+    .mutation(({ ctx, input }) => {
+      const bytes = Buffer.from(input.base64, 'base64');
+      const { fileName, password } = input;
+      return ctx.ports.certificates.import({ fileName, bytes, password }, actorOf(ctx, input.reason));
+    }),
+
+  /** Public parts only. */
+  export: read({
+    access: 'certificates',
+    alsoIn: ['authorities'],
+    scope: 'organisation',
+    past: true,
+    discloses: dataExport('id', 'format'),
+  })
+    .input(z.strictObject({ id, format: z.enum(['pem', 'der', 'p7b', 'openpgp-armored', 'openpgp-binary']) }))
+    .query(async ({ ctx, input }) => asBase64(await ctx.ports.certificates.export(input))),
+
+  exportMany: read({
+    access: 'certificates',
+    scope: 'gateway',
+    past: true,
+    discloses: dataExport('kind', 'search'),
+  })
+    .input(
+      z.strictObject({ search: z.string().trim().max(320).default(''), kind: z.enum(['own', 'partner']) }),
+    )
+    .query(async ({ ctx, input }) => asBase64(await ctx.ports.certificates.exportMany(input))),
+
+  /** A private key leaves: with a reason, and recorded. Without a password the consent is asked for that it may need. */
+  exportPrivate: change({
+    access: 'private-keys',
+    scope: 'gateway',
+    discloses: { recordedAs: 'PrivateKeyExported' },
+    dangerous: true,
+    approval: 'export-private-key',
+  })
+    .input(
+      z.strictObject({
+        id,
+        password: z.string().max(PASSWORD_CHARS_MAX).default(''),
+        reason,
+      }),
+    )
+    .mutation(async ({ ctx, input }) =>
+      asBase64(
+        await ctx.ports.certificates.exportPrivate(
+          { id: input.id, password: input.password },
+          actorOf(ctx, input.reason),
+        ),
+      ),
+    ),
+
+  conflicts: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        ...pageInput('address'),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.certificates.conflicts(input)),
+
+  endings: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        ...pageInput('name', 'endsAtMs'),
+        days: z.number().int().min(0).max(10_000).default(90),
+        whose: z.enum(['all', 'ours', 'partners']).default('all'),
+        routine: z.boolean().default(true),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.certificates.endings(input)),
+
+  ownerNotices: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.certificates.ownerNotices(),
+  ),
+
+  chooseOwnerNotices: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ wanted: z.boolean(), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.certificates.chooseOwnerNotices)),
+
+  recoverable: read({ access: 'private-keys', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ address: line(320).min(3) }))
+    .query(({ ctx, input }) => ctx.ports.certificates.recoverable(input)),
+
+  recover: change({
+    access: 'private-keys',
+    scope: 'gateway',
+    discloses: { recordedAs: 'PrivateKeyExported' },
+    dangerous: true,
+  })
+    .input(
+      z.strictObject({
+        address: line(320).min(3),
+        keyIds: z.array(line(128).min(1)).min(1).max(KEYS_MAX),
+        password: z.string().max(PASSWORD_CHARS_MAX).default(''),
+        reason,
+      }),
+    )
+    .mutation(async ({ ctx, input: { reason: why, ...request } }) =>
+      asBase64(await ctx.ports.certificates.recover(request, actorOf(ctx, why))),
+    ),
+
+  setTrust: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        id,
+        trust: z.enum(['trusted', 'distrusted']),
+        publicly: z.boolean().default(false),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.certificates.setTrust)),
+
+  revoke: change({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        id,
+        why: z.enum([
+          'unspecified',
+          'keyCompromise',
+          'affiliationChanged',
+          'superseded',
+          'cessationOfOperation',
+        ]),
+        reason,
+      }),
+    )
+    .mutation(({ ctx, input }) =>
+      ctx.ports.certificates.revoke({ id: input.id, reason: input.why }, actorOf(ctx, input.reason)),
+    ),
+
+  renewKey: change({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ id, reason }))
+    .mutation(forwardTo((ports) => ports.certificates.renewKey)),
+
+  /** A change: it is recorded who has it. */
+  exportRevocation: change({
+    access: 'certificates',
+    scope: 'gateway',
+    discloses: { recordedAs: 'RevocationExported' },
+    dangerous: true,
+  })
+    .input(z.strictObject({ id, reason }))
+    .mutation(async ({ ctx, input }) =>
+      asBase64(await ctx.ports.certificates.exportRevocation({ id: input.id }, actorOf(ctx, input.reason))),
+    ),
+
+  chooseProfile: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        address: line(320).min(3),
+        profile: z.union([
+          z.enum(PROFILE_NAMES),
+          z.templateLiteral(['own-', z.string().regex(/^[a-z0-9-]{1,40}$/)]),
+        ]),
+        signForm: z.enum(['clear', 'opaque', 'rules']).optional(),
+        headers: z.enum(['hidden', 'rules']).optional(),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.certificates.chooseProfile)),
+
+  assign: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ id, to: line(320).min(3), reason }))
+    .mutation(forwardTo((ports) => ports.certificates.assign)),
+
+  unassign: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ id, to: line(320).min(3), reason }))
+    .mutation(forwardTo((ports) => ports.certificates.unassign)),
+
+  chooseTagMark: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain: line(255).min(3), mark: z.enum(TAG_MARKS), reason }))
+    .mutation(forwardTo((ports) => ports.certificates.chooseTagMark)),
+
+  createKeys: change({
+    access: 'certificates',
+    scope: 'organisation',
+    discloses: 'nothing',
+    storesResponse: true,
+  })
+    .input(
+      z.strictObject({
+        address: line(320).min(3),
+        technology: z.enum(['smime', 'openpgp']),
+        reason: optionalReason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.certificates.createKeys)),
+});

@@ -1,0 +1,243 @@
+/** Keys and certificates of the management: find, import, export, decide about trust, revoke, make. */
+
+import { foldStream } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
+import { exportStream } from '#domain/pki/keys/key-export.ts';
+import { keyStream } from '#domain/pki/keys/key-record.ts';
+import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  clockOf,
+  matches,
+  metaOf,
+  type PortParts,
+  page,
+  perform,
+  refusal,
+  seen,
+  unavailable,
+} from '#node/admin/server/api/service-deps.ts';
+import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { endingsOf, isRoutine } from '#node/pki/ca/endings.ts';
+import { readIssuing } from '#node/pki/ca/own-authority.ts';
+import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import { undecidedKeys } from '#projections/undecided-keys.ts';
+import { exportFile } from './certificate-export.ts';
+import { importFile, lookAtFile } from './certificate-import.ts';
+import { listCertificates } from './certificate-list.ts';
+import {
+  certificateRow,
+  chainOf,
+  ownKeyRow,
+  partnerKeyRow,
+  type RowParts,
+  serialAndSubject,
+} from './certificate-rows.ts';
+import type { CertificateDetail, CertificateRow, CertificatesPort } from './certificates-types.ts';
+import { listConflicts } from './conflicts.ts';
+import { createKeys } from './create-keys.ts';
+import { exportMany } from './export-many.ts';
+import { assignKey, chooseTagMark, reachOf } from './key-assignments.ts';
+import { recoverKeys } from './key-recovery.ts';
+import { findCertificate, isTrustedAuthority, ownAuthorities } from './known-certificates.ts';
+import { abilitiesOf, chooseProfile } from './partner-profiles.ts';
+import { exportPrivateKey, staysInHsm } from './private-export.ts';
+import { recoverableKeys } from './recoverable-keys.ts';
+import { renewOwnKey } from './renew-own-key.ts';
+import { exportRevocation } from './revocation-certificate.ts';
+import { revokeOpenPgp } from './revoke-openpgp.ts';
+import { trustCertificate } from './trust-certificate.ts';
+import { trustPartnerKey } from './trust-partner-key.ts';
+
+const LIST_PATIENCE_MS = 400; // Somebody types: what takes longer is told by the next look.
+
+export interface CertificatesParts extends PortParts {
+  readonly judge: CertificateJudge;
+  readonly authority: CertificateAuthority;
+}
+
+export function certificatesPort(parts: CertificatesParts): CertificatesPort {
+  const { models } = parts;
+  const rowParts = (): RowParts => {
+    const nowMs = clockOf(parts);
+    const undecided = new Set(undecidedKeys(models, nowMs).map(({ id }) => id));
+    const isTrusted = (authority: KnownCertificate): boolean => isTrustedAuthority(models, authority);
+    const isListed = ({ facts }: KnownCertificate): boolean =>
+      facts.addresses.some((one) =>
+        models.clientCertificates.of(one, models.directory).includes(facts.sha256),
+      );
+    return {
+      judge: parts.judge,
+      nowMs,
+      isTrustedAuthority: isTrusted,
+      isListed,
+      undecided,
+      isPast: parts.past !== undefined,
+    };
+  };
+  return {
+    list: (request) => listCertificates(parts, request, { ...rowParts(), patienceMs: LIST_PATIENCE_MS }),
+    get: (id) => detailOf(parts, id, rowParts()),
+    look: (request) => lookAtFile(parts, request, clockOf(parts)),
+    import: (request, by) => importFile(parts, request, by),
+    export: (request) => exportFile(parts, request),
+    exportMany: (request) => exportMany(parts, request, clockOf(parts)),
+    exportPrivate: (request, by) => exportPrivateKey(parts, request, by),
+    conflicts: (request) => listConflicts(parts, request, { ...rowParts(), patienceMs: LIST_PATIENCE_MS }),
+    async endings({ days, whose, routine, search, ...request }) {
+      const nowMs = clockOf(parts);
+      const untilMs = nowMs + days * DAY_MS;
+      const rows = endingsOf(parts, nowMs, untilMs).filter(
+        ({ what, name, endsAtMs }) =>
+          endsAtMs <= untilMs &&
+          (routine || !isRoutine({ what, endsAtMs }, nowMs)) &&
+          !(parts.past && what === 'server-file') && // The file is today's.
+          (whose === 'all' || what.startsWith('partner-') === (whose === 'partners')) &&
+          matches(search, name),
+      );
+      return page(rows, request);
+    },
+    async ownerNotices() {
+      const { wanted } = foldStream(ownerNoticeDecider, await parts.ledger.readStream(OWNER_NOTICE_STREAM));
+      return { wanted };
+    },
+    async chooseOwnerNotices({ wanted }, by) {
+      const command = { type: 'ChooseOwnerNotices' as const, wanted, at: by.atMs };
+      await perform(parts, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, by);
+    },
+    async recoverable({ address }) {
+      return (await recoverableKeys(parts, addressOf(address))).map(({ row }) => row);
+    },
+    recover: (request, by) => recoverKeys(parts, request, by),
+    async setTrust({ id, trust, publicly = false }, by) {
+      const known = models.certificates.get(fingerprintOf(id));
+      if (known) return trustCertificate(parts, known, trust, by);
+      const key = models.partnerKeys.get(fingerprintOf(id));
+      if (!key) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
+      await trustPartnerKey(parts, key, { trust, publicly }, by);
+    },
+    async revoke({ id, reason }, by) {
+      if (models.certificates.get(fingerprintOf(id))) {
+        await mustNotIssueNow(parts, fingerprintOf(id));
+        const done = await parts.authority
+          .revoke(fingerprintOf(id), reason, metaOf(by))
+          .catch((error: Error) => {
+            throw unavailable(error);
+          });
+        if (done.kind === 'refused') throw refusal(done.refusal);
+        return seen(parts);
+      }
+      return revokeOpenPgp(parts, fingerprintOf(id), reason, by);
+    },
+    renewKey: ({ id }, by) => renewOwnKey(parts, fingerprintOf(id), by),
+    exportRevocation: ({ id }, by) => exportRevocation(parts, fingerprintOf(id), by),
+    chooseProfile: (request, by) => chooseProfile(parts, request, by),
+    assign: (request, by) => assignKey(parts, { ...request, type: 'AssignKey' }, by),
+    unassign: (request, by) => assignKey(parts, { ...request, type: 'UnassignKey' }, by),
+    chooseTagMark: (request, by) => chooseTagMark(parts, request, by),
+    createKeys: (request, by) => createKeys(parts, request, by),
+  };
+}
+
+/** What an authority issues after its revocation nobody would believe. */
+async function mustNotIssueNow({ models, ledger }: CertificatesParts, sha256: string): Promise<void> {
+  const authority = [...models.authorities.authorities()].find(({ facts }) => facts.sha256 === sha256);
+  if (!authority) return;
+  const { people, servers } = (await readIssuing({ ledger })).state;
+  if (![people, servers].includes(authority.facts.authorityId)) return;
+  throw new AdminRefusal(
+    'not-allowed',
+    'This authority issues now. Make the next one first, then revoke it.',
+  );
+}
+
+const OF_OWN_OPENPGP = ['openpgp-secret', 'openpgp-revocation'] as const;
+
+const fingerprintOf = (id: string): string => id.slice(id.indexOf('/') + 1);
+
+async function detailOf(
+  parts: CertificatesParts,
+  id: string,
+  rowParts: RowParts,
+): Promise<CertificateDetail | null> {
+  const { models } = parts;
+  const known = findCertificate(models, fingerprintOf(id));
+  if (known) {
+    const row = await certificateRow(known, rowParts);
+    const keyIds = known.facts.keyId === null ? [] : [known.facts.keyId];
+    const history = await historyOf(parts, [certificateStream(known.facts.sha256), ...streamsOfKeys(keyIds)]);
+    return {
+      ...row,
+      ...serialAndSubject(known),
+      chain: chainOf(known, [...ownAuthorities(models), ...models.certificates.authorities()]),
+      problems: problemsOf(row, rowParts),
+      revokedAtMs: known.revocation?.at ?? null,
+      revocationReason: known.revocation?.reason ?? '',
+      importedAtMs: history.at(-1)?.atMs ?? null,
+      importedBy: known.importedBy,
+      exports:
+        row.kind === 'own' && keyIds.some((keyId) => !staysInHsm(models, keyId))
+          ? ['pem', 'der', 'p7b', 'p12']
+          : ['pem', 'der', 'p7b'],
+      abilities: abilitiesOf(models, known),
+      reach: reachOf(models, row.id, row.addresses),
+      history,
+    };
+  }
+  const partner = models.partnerKeys.get(fingerprintOf(id));
+  const own = models.ownKeys.ofFingerprint(fingerprintOf(id));
+  if (!partner && !own) return null;
+  const row = partner ? await partnerKeyRow(partner, rowParts) : own ? await ownKeyRow(own, rowParts) : null;
+  if (!row) return null;
+  const keyIds = models.ownKeys.allOfFingerprint(fingerprintOf(id)).map(({ facts }) => facts.keyId);
+  const streams = partner ? [partnerKeyStream(partner.fingerprint)] : streamsOfKeys(keyIds);
+  return {
+    ...row,
+    serial: '',
+    subject: row.name,
+    chain: [],
+    problems: problemsOf(row, rowParts),
+    revokedAtMs: null,
+    revocationReason: '',
+    importedAtMs: partner?.importedAtMs ?? own?.since ?? null,
+    importedBy: partner?.importedBy ?? '',
+    exports: ['openpgp-armored', 'openpgp-binary', ...(own ? OF_OWN_OPENPGP : [])],
+    abilities: [],
+    reach: reachOf(models, row.id, row.addresses),
+    history: await historyOf(parts, streams),
+  };
+}
+
+function problemsOf(row: CertificateRow, { nowMs, undecided }: RowParts): string[] {
+  if (row.usable) return [];
+  if (row.revoked) return ['revoked'];
+  if (row.notAfterMs !== null && nowMs > row.notAfterMs) return ['expired'];
+  if (nowMs < row.notBeforeMs) return ['not-yet-valid'];
+  if (undecided.has(row.id) && row.technology === 'smime') return ['another-in-use'];
+  return [row.trust === 'distrusted' ? 'distrusted' : 'not-trusted'];
+}
+
+/** What was done with private keys, and when they left. */
+const streamsOfKeys = (keyIds: readonly string[]): string[] =>
+  keyIds.flatMap((keyId) => [keyStream(keyId), exportStream(keyId)]);
+
+async function historyOf(
+  parts: PortParts,
+  streams: readonly string[],
+): Promise<CertificateDetail['history']> {
+  const events = (await Promise.all(streams.map((stream) => parts.ledger.readStream(stream)))).flat();
+  return events
+    .sort((a, b) => Number(a.position - b.position))
+    .map(({ position, kind, atMs, actor, reason }) => ({
+      position: position.toString(),
+      kind,
+      atMs,
+      actor,
+      reason,
+    }))
+    .reverse();
+}

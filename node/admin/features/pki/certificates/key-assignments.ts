@@ -1,0 +1,63 @@
+/** Certificates and keys for addresses that they do not name, for the management. */
+import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
+import { reachDecider, reachStream, type TagMark } from '#domain/pki/partners/reach.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { kindOf } from './certificate-rows.ts';
+import type { CertificateReach } from './certificates-types.ts';
+
+export function reachOf({ reach }: ReadModels, id: string, addresses: readonly string[]): CertificateReach {
+  const assignedTo = reach.targetsOf(id);
+  const domains = [...addresses, ...assignedTo].map((one) => one.slice(one.lastIndexOf('@') + 1));
+  return {
+    assignedTo,
+    tags: [...new Set(domains)].map((domain) => ({ domain, mark: reach.of(domain).mark })),
+  };
+}
+
+export async function assignKey(
+  parts: PortParts,
+  { id, to, type }: { id: string; to: string; type: 'AssignKey' | 'UnassignKey' },
+  by: Actor,
+): Promise<void> {
+  const { models } = parts;
+  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const certificate = models.certificates.get(fingerprint);
+  const ownOpenPgp = models.ownKeys.ofFingerprint(fingerprint);
+  if (!certificate && !ownOpenPgp && !models.partnerKeys.get(fingerprint))
+    throw new AdminRefusal('unknown', 'There is no such certificate or key.');
+  const target = targetOf(to);
+  if (certificate?.facts.usages.includes('ca') && target.includes('@'))
+    throw new AdminRefusal(
+      'not-allowed',
+      'This is an authority: nobody can be written to with it. It can be assigned to a domain, for the signatures of its gateway.',
+    );
+  const isOurs = ownOpenPgp !== null || (certificate !== null && kindOf(certificate) === 'own');
+  if (type === 'AssignKey' && isOurs && !models.people.domainOf(target))
+    throw new AdminRefusal(
+      'not-allowed',
+      `This is a key of ours, and ${target} is in none of our mail domains.`,
+    );
+  await perform(parts, reachDecider, reachStream(target), { type, target, key: id, at: by.atMs }, by);
+}
+
+export async function chooseTagMark(
+  parts: PortParts,
+  request: { domain: string; mark: TagMark },
+  by: Actor,
+): Promise<void> {
+  const target = canonicalDomain(request.domain.replace(/^@/, ''));
+  if (target === null) throw new AdminRefusal('malformed', `${request.domain} is not a domain name.`);
+  const command = { type: 'ChooseTagMark' as const, target, mark: request.mark, at: by.atMs };
+  await perform(parts, reachDecider, reachStream(target), command, by);
+}
+
+/** An address, or a domain with or without `@` before it. */
+export function targetOf(text: string): string {
+  const domain = canonicalDomain(text.replace(/^@/, ''));
+  if (domain !== null) return domain;
+  const parsed = parseMailbox(text);
+  if (!parsed.ok) throw new AdminRefusal('malformed', `${text} is neither a mail address nor a domain.`);
+  return parsed.address.text;
+}

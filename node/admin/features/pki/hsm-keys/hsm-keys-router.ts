@@ -1,0 +1,34 @@
+/** Procedures about private keys in hardware security modules. */
+import { z } from 'zod';
+import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { ResidentKeysPort } from './hsm-keys-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly residentKeys: ResidentKeysPort;
+  }
+}
+
+const choice = z.strictObject({
+  authorities: z.boolean(),
+  signing: z.boolean(),
+  decryption: z.boolean(),
+  dkim: z.boolean(),
+  reason,
+});
+
+export const residentKeysProcedures = router({
+  read: read({
+    access: 'authorities',
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.residentKeys.read()),
+  find: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
+    ctx.ports.residentKeys.find(),
+  ),
+  choose: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(choice)
+    .mutation(forwardTo((ports) => ports.residentKeys.choose)),
+});

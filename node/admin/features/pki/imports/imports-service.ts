@@ -1,0 +1,180 @@
+/**
+ * Jobs of mass import. The file stays in memory, since it holds private keys, and is gone when its job is through.
+ *
+ * After a restart the same file is sent again, and the import goes on where it was (import-journal.ts).
+ */
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { importFile, lookAtFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import { brokenOff, type ImportJournal, openJournal } from './import-journal.ts';
+import type { ImportsPort, JobEntry } from './imports-types.ts';
+import { csvOf, passwordTable } from './job-tables.ts';
+import { filesInZip, isZip, type ZipFile } from './zip-entries.ts';
+
+const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // 15,000 PKCS#12 files.
+const JOBS_MAX = 4; // The last reports; one job runs at a time, the others wait.
+const ENTRIES_AT_ONCE = 500;
+const IDLE_MS = 10 * 60_000; // Whoever sends no part for so long has gone, and leaves private keys in memory.
+
+interface Job {
+  state: 'receiving' | 'running' | 'done';
+  readonly owner: string;
+  pieces: Uint8Array[];
+  receivedBytes: number;
+  files: number;
+  /** Of these, how many were through before a restart. */
+  filesBefore: number;
+  readonly entries: JobEntry[];
+  /** Ends an upload that does not go on. */
+  abandoned: NodeJS.Timeout | null;
+}
+
+export function importsPort(parts: PortParts): ImportsPort {
+  const jobs = new Map<string, Job>();
+  const folder = join(parts.layout.web, 'imports');
+  const running = new Set<string>(); // SHA-256 of their files.
+  let turn: Promise<void> = Promise.resolve();
+
+  const jobOf = (id: string): Job => {
+    const job = jobs.get(id);
+    if (job) return job;
+    throw new AdminRefusal(
+      'unknown',
+      'This import is not known here any more. Give the same file again: it goes on where it was.',
+    );
+  };
+
+  return {
+    async upload({ id, offset, bytes }, by) {
+      if (offset === 0 && !jobs.has(id)) {
+        makeRoom(jobs);
+        const empty = {
+          pieces: [],
+          receivedBytes: 0,
+          files: 0,
+          filesBefore: 0,
+          entries: [],
+          abandoned: null,
+        };
+        jobs.set(id, { state: 'receiving', owner: by.actor, ...empty });
+      }
+      const job = jobOf(id);
+      if (job.state !== 'receiving' || job.owner !== by.actor)
+        throw new AdminRefusal('conflict', 'This import has begun already.');
+      if (offset !== job.receivedBytes) return { receivedBytes: job.receivedBytes }; // Came twice, or one is missing.
+      if (offset + bytes.length > UPLOAD_BYTES_MAX) {
+        jobs.delete(id);
+        throw new AdminRefusal('malformed', 'The file is larger than 64 MB: import it in several parts.');
+      }
+      job.pieces.push(bytes);
+      if (job.abandoned) clearTimeout(job.abandoned);
+      job.abandoned = setTimeout(() => jobs.delete(id), IDLE_MS).unref();
+      job.receivedBytes += bytes.length;
+      return { receivedBytes: job.receivedBytes };
+    },
+    async start({ id, fileName, password, passwords, look }, by) {
+      const job = jobOf(id);
+      if (job.owner !== by.actor) throw new AdminRefusal('conflict', 'This is the import of somebody else.');
+      if (job.state !== 'receiving') return; // Asked twice.
+      const table = passwordTable(passwords);
+      const bytes = Buffer.concat(job.pieces);
+      job.pieces = [];
+      if (job.abandoned) clearTimeout(job.abandoned);
+      job.state = 'running';
+      const passwordsOf = (name: string): string[] => [...new Set([...table(name), password, ''])];
+      turn = turn.then(async () => {
+        let journal: ImportJournal | null = null;
+        try {
+          journal = look ? null : openJournal(folder, bytes, { fileName, startedAtMs: by.atMs });
+          if (journal) running.add(journal.file);
+          for await (const file of filesOf(fileName, bytes)) {
+            const before = journal?.done(job.files);
+            const entries = before ?? (await takeOne(parts, file, passwordsOf(file.name), by, look));
+            if (before) job.filesBefore += 1;
+            else journal?.add(job.files, entries);
+            job.entries.push(...entries);
+            job.files += 1;
+          }
+          journal?.remove();
+        } catch (error) {
+          parts.log.error({ error: (error as Error).message }, 'a mass import broke off');
+          job.entries.push(
+            refused(fileName, 'It broke off: see the log messages of the gateway, and give the file again.'),
+          );
+        }
+        if (journal) running.delete(journal.file);
+        job.state = 'done';
+      });
+    },
+    async state({ id, from }) {
+      const job = jobs.get(id);
+      const counts = { new: 0, imported: 0, 'already-known': 0, refused: 0 };
+      if (!job) return { state: 'gone', receivedBytes: 0, files: 0, filesBefore: 0, counts, entries: [] };
+      for (const { outcome } of job.entries) counts[outcome] += 1;
+      const { state, receivedBytes, files, filesBefore, entries } = job;
+      return {
+        state,
+        receivedBytes,
+        files,
+        filesBefore,
+        counts,
+        entries: entries.slice(from, from + ENTRIES_AT_ONCE),
+      };
+    },
+    unfinished: async () => brokenOff(folder, Date.now()).filter(({ file }) => !running.has(file)),
+    report: async ({ id }) => csvOf(jobOf(id).entries),
+  };
+}
+
+/** The oldest that does not run goes; when all run, somebody has to wait. */
+function makeRoom(jobs: Map<string, Job>): void {
+  for (const [id, { state }] of jobs) {
+    if (jobs.size < JOBS_MAX) return;
+    if (state !== 'running') jobs.delete(id);
+  }
+  if (jobs.size >= JOBS_MAX)
+    throw new AdminRefusal('conflict', 'Other imports are running. Try again when they are through.');
+}
+
+async function* filesOf(name: string, bytes: Buffer): AsyncGenerator<ZipFile> {
+  if (isZip(bytes)) yield* filesInZip(bytes);
+  else yield { name, bytes, problem: '' };
+}
+
+const refused = (file: string, note: string): JobEntry => ({
+  file,
+  what: 'unreadable',
+  name: file,
+  outcome: 'refused',
+  note,
+  id: null,
+});
+
+/** With the first password that opens it. `look`: nothing is recorded. */
+async function takeOne(
+  parts: PortParts,
+  { name, bytes, problem }: ZipFile,
+  passwords: readonly string[],
+  by: Actor,
+  look: boolean,
+): Promise<JobEntry[]> {
+  if (bytes === null) return [refused(name, problem)];
+  const requestId = `${by.requestId}|${createHash('sha256').update(bytes).digest('hex')}`;
+  let why = '';
+  for (const password of passwords) {
+    try {
+      const file = { fileName: name, bytes, password };
+      const { entries } = await (look
+        ? lookAtFile(parts, file, by.atMs)
+        : importFile(parts, file, { ...by, requestId }));
+      return entries.map((entry) => ({ file: name, ...entry }));
+    } catch (error) {
+      if (!(error instanceof AdminRefusal)) throw error;
+      if (error.code !== 'wrong-password') return [refused(name, error.message)];
+      why ||= error.message; // The last try is without a password, and would say that none was given.
+    }
+  }
+  return [refused(name, why)];
+}

@@ -1,0 +1,50 @@
+/** Thousands of keys and certificates at once: a file that comes in parts, and a job that the page and the command follow. */
+
+import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+
+/** What became of one entry of one file. */
+export interface JobEntry extends Pick<ImportEntry, 'what' | 'name' | 'outcome' | 'note' | 'id' | 'about'> {
+  readonly file: string;
+}
+
+export interface ImportJob {
+  /** `gone`: it is not known here: the gateway was restarted. Send the same file again: it goes on where it was. */
+  readonly state: 'gone' | 'receiving' | 'running' | 'done';
+  /** Octets that have come: where to go on. */
+  readonly receivedBytes: number;
+  /** Files that are through. */
+  readonly files: number;
+  /** Of these, how many were through before a restart. */
+  readonly filesBefore: number;
+  /** `new`: of a job that only looks. */
+  readonly counts: Readonly<Record<JobEntry['outcome'], number>>;
+  /** Entries from `from` on, some at a time. */
+  readonly entries: readonly JobEntry[];
+}
+
+/** An import that a restart broke off. */
+export interface UnfinishedImport {
+  readonly fileName: string;
+  readonly startedAtMs: number;
+  /** Files in it that are through. */
+  readonly files: number;
+}
+
+export interface ImportsPort {
+  /** `offset` has to be what was received so far; 0 begins. */
+  upload(
+    request: { id: string; offset: number; bytes: Uint8Array },
+    by: Actor,
+  ): Promise<{ receivedBytes: number }>;
+  /** `passwords`: text of a table with a file name and its password in each line. `look`: nothing is recorded. */
+  start(
+    request: { id: string; fileName: string; password: string; passwords: Uint8Array; look: boolean },
+    by: Actor,
+  ): Promise<void>;
+  state(request: { id: string; from: number }): Promise<ImportJob>;
+  /** The latest first. */
+  unfinished(): Promise<readonly UnfinishedImport[]>;
+  /** All entries as a table for a spreadsheet. */
+  report(request: { id: string }): Promise<Uint8Array>;
+}

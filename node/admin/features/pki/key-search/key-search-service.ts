@@ -1,0 +1,121 @@
+/** The search for partners' keys in the management: its settings from the read models, and questions to the same servers. */
+import {
+  KEY_SEARCH_STREAM,
+  type KeySource,
+  keySearchDecider,
+  sourcesFor,
+} from '#domain/pki/partners/key-search.ts';
+import { lookAtFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { loneRevocations } from '#node/formats/crypto/openpgp/lone-revocations.ts';
+import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
+import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
+import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import type { FoundKeys } from '#node/pki/key-search/answer.ts';
+import { askSource, isKeyServer } from '#node/pki/key-search/ask-source.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { FoundKey, KeySearchPort, SourceFindings } from './key-search-types.ts';
+
+const KEYS_MAX = 50; // Of one server; a person looks at them.
+const KNOWN_MAX = 5; // Each costs a request.
+
+export function keySearchPort(parts: PortParts & { readonly fetch: FetchPort }): KeySearchPort {
+  const { models, keys, settings } = parts;
+  const current = () => models.keySearch.search;
+
+  async function sealed(source: KeySource): Promise<KeySource> {
+    if (source.kind !== 'ldap' || source.user === null) return source;
+    const { dn, password } = source.user;
+    const data = Buffer.from(password, 'utf8');
+    const token =
+      password === '' ? passwordOf(source) : await keys.sealToken({ purpose: 'server-password', data });
+    return { ...source, user: { dn, password: token } };
+  }
+
+  /** A password is never sent to another server than the one that it was typed for. */
+  function passwordOf({ name, server }: Extract<KeySource, { kind: 'ldap' }>): string {
+    const before = current().sources.find((one) => one.name === name);
+    if (before?.kind === 'ldap' && before.server === server && before.user) return before.user.password;
+    throw new AdminRefusal('malformed', `${name}: the password of its user is missing.`);
+  }
+
+  /** Key servers hide revoked keys from lookups by address, so the known keys are also looked up by fingerprint. */
+  async function allFindingsOf(source: KeySource, address: string): Promise<SourceFindings> {
+    const byAddress = await findingsOf(source, address);
+    const found = [...byAddress.keys];
+    let { problem } = byAddress;
+    const known = isKeyServer(source) ? models.partnerKeys.ofAddress(address) : [];
+    for (const { fingerprint } of known.slice(-KNOWN_MAX)) {
+      if (problem !== '' || found.some(({ entry }) => entry.about?.fingerprint === fingerprint)) continue;
+      const more = await findingsOf(source, address, fingerprint);
+      problem = more.problem;
+      found.push(...more.keys.filter(({ entry }) => entry.about?.fingerprint === fingerprint));
+    }
+    return { source: source.name, problem, keys: found };
+  }
+
+  async function findingsOf(
+    source: KeySource,
+    address: string,
+    fingerprint?: string,
+  ): Promise<SourceFindings> {
+    const asking = { fetch: parts.fetch, address, fingerprint, timeoutMs: current().waitMs };
+    const answer = await askSource(source, keys, asking).catch((error: Error) => {
+      throw unavailable(error);
+    });
+    if (answer.kind !== 'answered') return { source: source.name, problem: answer.why, keys: [] };
+    const found: FoundKey[] = [];
+    for (const bytes of single(answer.found).slice(0, KEYS_MAX)) {
+      const request = { fileName: source.name, bytes, password: '' };
+      const report = await lookAtFile(parts, request, Date.now()).catch((error: Error) => {
+        if (error instanceof AdminRefusal && error.code === 'malformed') return { entries: [] };
+        throw error;
+      });
+      const [entry] = report.entries;
+      if (entry) found.push({ entry, base64: Buffer.from(bytes).toString('base64') });
+    }
+    return { source: source.name, problem: answer.incomplete ?? '', keys: found };
+  }
+
+  return {
+    async state() {
+      const search = current();
+      const sources = search.sources.map((source) =>
+        source.kind === 'ldap' && source.user
+          ? { ...source, user: { dn: source.user.dn, password: '' } }
+          : source,
+      );
+      return { search: { ...search, sources }, hasResolver: settings.fetch.resolver !== undefined };
+    },
+    async set({ search }, by) {
+      const sources = await Promise.all(search.sources.map(sealed)).catch((error: Error) => {
+        throw unavailable(error);
+      });
+      const command = { type: 'SetKeySearch', search: { ...search, sources }, at: by.atMs } as const;
+      await perform(parts, keySearchDecider, KEY_SEARCH_STREAM, command, by);
+    },
+    async find({ address: written }) {
+      const address = addressOf(written);
+      const sources = sourcesFor(current(), address, ['smime', 'openpgp']);
+      return Promise.all(sources.map((source) => allFindingsOf(source, address)));
+    },
+  };
+}
+
+/** Each certificate, key and revocation as a file of its own; what cannot be read is left out. */
+function single({ certificates, openPgp }: FoundKeys): Uint8Array[] {
+  const ders = readableCertificates(certificates).map(({ der }) => der);
+  const keys = openPgp.flatMap((file) => {
+    try {
+      const binaries = isArmoured(file) ? [...readArmour(file)].map(({ binary }) => binary) : [file];
+      return binaries.flatMap((binary) => splitKeys(binary).keys.map(({ octets }) => octets));
+    } catch (error) {
+      if (error instanceof OpenPgpError) return [];
+      throw error;
+    }
+  });
+  return [...ders, ...keys, ...openPgp.flatMap(loneRevocations).map(({ packet }) => packet)];
+}

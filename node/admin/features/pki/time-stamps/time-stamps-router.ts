@@ -1,0 +1,54 @@
+/** Procedures about the servers that stamp signatures with the time. */
+import { z } from 'zod';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { TimeStampsPort } from './time-stamps-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly timeStamps: TimeStampsPort;
+  }
+}
+
+const url = line(500).min(1);
+const FILE_BASE64_MAX = 500_000; // Some certificates.
+
+export const timeStampsProcedures = router({
+  servers: read({
+    access: 'certificates',
+    roles: ['ca-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.timeStamps.servers()),
+
+  set: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        url,
+        user: line(200).min(1).nullable().optional(),
+        password: z.string().min(1).max(500).optional(),
+        policy: line(200).min(1).nullable().optional(),
+        trusted: z
+          .strictObject({ base64: z.base64().max(FILE_BASE64_MAX) })
+          .nullable()
+          .optional(),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.timeStamps.set)),
+
+  remove: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ url, reason }))
+    .mutation(forwardTo((ports) => ports.timeStamps.remove)),
+
+  try: read({
+    access: 'certificates',
+    roles: ['ca-operator', 'policy-operator'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ url }))
+    .mutation(({ ctx, input }) => ctx.ports.timeStamps.try(input)),
+});

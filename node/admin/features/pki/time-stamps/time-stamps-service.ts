@@ -1,0 +1,110 @@
+/** The servers of time stamps for the management: from the read models; changes by their decider, passwords by way of `keys`. */
+import { randomBytes } from 'node:crypto';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import {
+  TIME_STAMP_STREAM,
+  type TimeStampServer,
+  timeStampDecider,
+} from '#domain/pki/certificates/time-stamp-servers.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { askTimeStamp } from '#node/pki/time-stamps/request-time-stamp.ts';
+import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { TimeStampServerChange, TimeStampServerRow, TimeStampsPort } from './time-stamps-types.ts';
+
+interface Parts extends PortParts {
+  readonly fetch: Pick<FetchPort, 'exchange'>;
+  readonly judge: CertificateJudge;
+  readonly nowMs: () => number;
+}
+
+export function timeStampsPort(parts: Parts): TimeStampsPort {
+  const { models, keys } = parts;
+  const serverOf = (url: string): TimeStampServer | null =>
+    models.timeStamps.servers.find((server) => server.url === url) ?? null;
+
+  /** What is not given stays; a user has a password. */
+  async function userOf(
+    { user, password }: TimeStampServerChange,
+    known: TimeStampServer['user'],
+  ): Promise<TimeStampServer['user']> {
+    const name = user === undefined ? (known?.name ?? null) : user;
+    if (name === null) return null;
+    if (password === undefined) {
+      if (known?.name === name) return known;
+      throw new AdminRefusal('not-allowed', 'Enter the password of this user, too.');
+    }
+    const sealed = keys.sealToken({ purpose: 'server-password', data: Buffer.from(password, 'utf8') });
+    return {
+      name,
+      password: await sealed.catch((error: Error) => {
+        throw unavailable(error);
+      }),
+    };
+  }
+
+  return {
+    servers: async () => models.timeStamps.servers.map(rowOf),
+    async set(change, by) {
+      const url = addressOf(change.url);
+      const known = serverOf(url);
+      const command = {
+        type: 'SetTimeStampServer',
+        url,
+        user: await userOf(change, known?.user ?? null),
+        policy: change.policy === undefined ? (known?.policy ?? null) : change.policy,
+        trusted: change.trusted === undefined ? (known?.trusted ?? []) : certificatesIn(change.trusted),
+        at: by.atMs,
+      } as const;
+      await perform(parts, timeStampDecider, TIME_STAMP_STREAM, command, by);
+    },
+    async remove({ url }, by) {
+      const command = { type: 'RemoveTimeStampServer', url, at: by.atMs } as const;
+      await perform(parts, timeStampDecider, TIME_STAMP_STREAM, command, by);
+    },
+    async try({ url }) {
+      const server = serverOf(url);
+      if (!server) throw new AdminRefusal('unknown', 'There is no such time stamp server.');
+      const startedMs = performance.now();
+      const end = await askTimeStamp(parts, server, randomBytes(32)).catch((error: Error) => {
+        throw unavailable(error);
+      });
+      if (end.kind === 'failed') return { ok: false, why: end.why };
+      const { atMs, authority } = end;
+      return { ok: true, atMs, authority, tookMs: Math.round(performance.now() - startedMs) };
+    },
+  };
+}
+
+/** As a request goes there, so that one server does not stand there twice. */
+function addressOf(text: string): string {
+  const parsed = URL.parse(text.trim());
+  if (parsed && /^https?:$/.test(parsed.protocol) && !parsed.username && !parsed.password) return parsed.href;
+  throw new AdminRefusal(
+    'malformed',
+    'The address must begin with https:// or http://, and hold no password.',
+  );
+}
+
+function certificatesIn(file: TimeStampServerChange['trusted']): string[] {
+  if (!file) return [];
+  const certificates = certificatesInFile(Buffer.from(file.base64, 'base64'));
+  if (certificates.length > 0) return certificates.map(({ der }) => toBase64Url(der));
+  throw new AdminRefusal('malformed', 'The file contains no certificate.');
+}
+
+function rowOf({ url, user, policy, trusted }: TimeStampServer): TimeStampServerRow {
+  const certificates = trusted.map((der) => readCertificate(fromBase64Url(der)));
+  return {
+    url,
+    user: user?.name ?? null,
+    policy,
+    trusted: certificates.map(({ subject, sha256, notAfterMs }) => {
+      return { name: nameText(subject), fingerprint: sha256, notAfterMs };
+    }),
+  };
+}

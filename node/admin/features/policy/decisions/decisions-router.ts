@@ -1,0 +1,31 @@
+/** Procedures about decisions of before: the replay of one, and the draft of the rules tried on the newest ones. */
+import { z } from 'zod';
+import { actorOf, read, router } from '#node/admin/server/api/trpc.ts';
+import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
+import type { DecisionsPort } from './decisions-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly decisions: DecisionsPort;
+  }
+}
+
+const ID_CHARS_MAX = 100;
+const MAILS_MAX = 100_000;
+const DAYS_USUAL = 90;
+
+export const decisionsProcedures = router({
+  /** Not a query: it is written down who looked. */
+  replay: read({ access: 'rules', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
+    .mutation(({ ctx, input }) => ctx.ports.decisions.replay(input, actorOf(ctx, ''))),
+
+  compare: read({ access: 'rules', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        mailsMax: z.number().int().min(1).max(MAILS_MAX).default(1000),
+        days: z.number().int().min(1).max(KEPT_DAYS_MAX).default(DAYS_USUAL),
+      }),
+    )
+    .mutation(({ ctx, input }) => ctx.ports.decisions.compare(input)),
+});

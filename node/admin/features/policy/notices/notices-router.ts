@@ -1,0 +1,39 @@
+/** Procedures about the texts of notices. */
+import { z } from 'zod';
+import { NOTICE_KINDS, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
+import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
+import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import type { NoticesPort } from './notices-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly notices: NoticesPort;
+  }
+}
+
+const domain = line(253).min(1);
+
+export const noticesProcedures = router({
+  templates: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.notices.templates(),
+  ),
+
+  preview: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        domain,
+        template: noticeTemplateSchema,
+        language: z.enum(PDF_LANGUAGES),
+        kind: z.enum(NOTICE_KINDS),
+      }),
+    )
+    .mutation(({ ctx, input }) => ctx.ports.notices.preview(input)),
+
+  setTemplate: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, template: noticeTemplateSchema, reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.notices.setTemplate)),
+
+  removeTemplate: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.notices.removeTemplate)),
+});

@@ -1,0 +1,100 @@
+/**
+ * A mail with the properties that an operator states, as a mail program would write it: what rules ask about is read from it
+ * like from any other.
+ */
+
+import { lookup } from 'mrmime';
+import { encodeWords } from '#domain/formats/mime/encoded-word.ts';
+import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { formatParameter } from '#domain/formats/mime/parameters.ts';
+import type { DryRunMail } from './policy-types.ts';
+
+/** An entity that can be made as large as wanted: more octets go between its halves, into its first file if it has one. */
+interface Entity {
+  readonly before: string;
+  readonly after: string;
+}
+
+export function composeMail(mail: DryRunMail, hostname: string): Octets {
+  const { before, after } = mail.encrypted ? ENCRYPTED : signed(mail, withAttachments(mail, textOf(mail)));
+  const start = octetsOf(Buffer.from(headerOf(mail, hostname) + before));
+  const end = octetsOf(Buffer.from(after));
+  return joinOctets([start, filler(mail.sizeBytes - start.sizeBytes - end.sizeBytes), end]);
+}
+
+function headerOf({ sender, recipients, subject, headers }: DryRunMail, hostname: string): string {
+  const usual = [
+    // A mail without a sender is the report of a mail server.
+    { name: 'From', value: sender === '' ? `MAILER-DAEMON@${hostname}` : sender },
+    { name: 'To', value: recipients.join(', ') },
+    { name: 'Subject', value: subject },
+    { name: 'MIME-Version', value: '1.0' },
+  ];
+  const given = new Set(headers.map(({ name }) => name.toLowerCase()));
+  return [...usual.filter(({ name }) => !given.has(name.toLowerCase())), ...headers]
+    .map(({ name, value }) => `${name}: ${name === 'From' || name === 'To' ? value : asciiText(value)}\r\n`)
+    .join('');
+}
+
+const asciiText = (text: string): string => (/^[\x20-\x7e]*$/.test(text) ? text : encodeWords(text));
+
+const TEXT: Entity = {
+  before: 'Content-Type: text/plain; charset=utf-8\r\n\r\nThis mail is only tried.\r\n',
+  after: '\r\n',
+};
+const EMPTY_ENVELOPE = 'MIAGCSqGSIb3DQEHA6CAMIACAQAxAjAAMIAGCSqGSIb3DQEHATAAgAEAAAAAAAAAAAAA';
+/** Nothing of its content can be seen. It is a minimal EnvelopedData, which the filler pads with zeros. */
+const ENCRYPTED: Entity = {
+  before: `${[
+    'Content-Type: application/pkcs7-mime; smime-type=enveloped-data; name=smime.p7m',
+    'Content-Disposition: attachment; filename=smime.p7m',
+    'Content-Transfer-Encoding: base64',
+  ].join('\r\n')}\r\n\r\n${EMPTY_ENVELOPE}\r\n`,
+  after: '\r\n',
+};
+const CALENDAR =
+  'Content-Type: text/calendar; method=REQUEST; charset=utf-8\r\n\r\nBEGIN:VCALENDAR\r\nMETHOD:REQUEST\r\nEND:VCALENDAR';
+const SIGNATURE =
+  'Content-Type: application/pkcs7-signature; name=smime.p7s\r\nContent-Transfer-Encoding: base64\r\n\r\nMAA=';
+
+const textOf = ({ calendar }: DryRunMail): Entity =>
+  calendar ? multipart('multipart/alternative', 'calendar', TEXT, [CALENDAR]) : TEXT;
+
+function withAttachments({ attachments }: DryRunMail, text: Entity): Entity {
+  if (attachments.length === 0) return text;
+  const parts = attachments.map(({ name, type }) =>
+    [
+      `Content-Type: ${type || (lookup(name) ?? 'application/octet-stream')}`,
+      `Content-Disposition: attachment; ${formatParameter('filename', name)}`,
+      '',
+      'content',
+    ].join('\r\n'),
+  );
+  const [file = '', ...others] = parts;
+  const before = `${text.before}${text.after}\r\n--attachments\r\n${file}\r\n`;
+  return multipart('multipart/mixed', 'attachments', { before, after: '' }, others);
+}
+
+function signed(mail: DryRunMail, content: Entity): Entity {
+  if (!mail.signed) return content;
+  const type = 'multipart/signed; protocol="application/pkcs7-signature"; micalg=sha-256';
+  return multipart(type, 'signature', content, [SIGNATURE]);
+}
+
+function multipart(type: string, boundary: string, first: Entity, others: readonly string[]): Entity {
+  const delimiter = `\r\n--${boundary}`;
+  return {
+    before: `Content-Type: ${type}; boundary=${boundary}\r\n${delimiter}\r\n${first.before}`,
+    after: `${first.after}${others.map((part) => `${delimiter}\r\n${part}`).join('')}${delimiter}--\r\n`,
+  };
+}
+
+const LINE = `${'A'.repeat(76)}\r\n`; // Text, and base64 as well.
+const BLOCK = octetsOf(Buffer.from(LINE.repeat(10_000)));
+
+/** That many octets of lines; none for a size below the mail's own. */
+function filler(sizeBytes: number): Octets {
+  if (sizeBytes <= 0) return octetsOf(new Uint8Array(0));
+  const blocks = Array.from({ length: Math.floor(sizeBytes / BLOCK.sizeBytes) }, () => BLOCK);
+  return joinOctets([...blocks, octetsOf(BLOCK.slice(0, sizeBytes % BLOCK.sizeBytes))]);
+}

@@ -1,0 +1,110 @@
+/**
+ * What would leave for one recipient: how each copy is protected, with which keys, and the header that everybody on its way can
+ * read. Made by the stages of the mail line, up to where keys are used.
+ */
+
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { commandsInForce } from '#domain/policy/key-commands.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
+import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { Ask, FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
+import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import type { TriedCopy, TriedKey } from './policy-types.ts';
+import { copyText } from './result-text.ts';
+
+export interface TriedParts {
+  readonly mail: ClassifiedMail;
+  readonly facts: FactsAnswer;
+  readonly book: RuleBook;
+  readonly ask: Ask;
+}
+
+export async function triedCopies(plan: RecipientPlan, parts: TriedParts): Promise<TriedCopy[]> {
+  return Promise.all(
+    plan.copies.map(async (copy) => ({
+      deliverTo: copy.deliverTo,
+      result: copyText(copy),
+      encryptsWith: recipientKey(copy.protectFor ?? plan.recipient, copy, parts.facts),
+      signsWith: await signerKey(copy, parts),
+      header: await headerOutside(copy, plan, parts),
+    })),
+  );
+}
+
+const smimeKey = (der: Uint8Array): TriedKey => {
+  const { subject, issuer, sha256 } = readCertificate(der);
+  return { method: 'smime', name: nameText(subject), issuer: nameText(issuer), fingerprint: sha256 };
+};
+
+const openPgpKey = (owner: string, fingerprint = ''): TriedKey => ({
+  method: 'openpgp',
+  name: owner,
+  issuer: '',
+  fingerprint,
+});
+
+function recipientKey(address: string, { protection }: Copy, facts: FactsAnswer): TriedKey | null {
+  const known = facts.recipients.find((one) => one.address === address);
+  const keys = protection.toClient ? known?.client : known;
+  if (protection.encrypt === 'smime' && keys?.certificate) return smimeKey(keys.certificate);
+  if (protection.encrypt === 'openpgp' && keys?.openPgpKey)
+    return openPgpKey(address, fingerprintsOf(keys.openPgpKey)[0]);
+  return null;
+}
+
+/** Null also of one that would be made. */
+async function signerKey({ protection }: Copy, { mail, ask }: TriedParts): Promise<TriedKey | null> {
+  const { sign: method, signAs } = protection;
+  const { author: address } = mail.facts;
+  if (method === null || address === null) return null;
+  const keys = await ask('signingKeys', { address, method, signAs });
+  if (method === 'smime') return keys.smime && smimeKey(keys.smime.certificate);
+  return keys.openpgp && openPgpKey(address, keys.openpgp.fingerprint);
+}
+
+/** Null where it is written when the mail leaves: that of a mail with a PDF, and the status of one that is opened. */
+async function headerOutside(
+  copy: Copy,
+  { recipient }: RecipientPlan,
+  { mail, book, ask }: TriedParts,
+): Promise<TriedCopy['header']> {
+  const { sign, encrypt, headers } = copy.protection;
+  if (copy.verify || encrypt === 'pdf' || encrypt === 'webmail') return null;
+  const version: Version = {
+    octets: mail.octets,
+    entity: mail.entity,
+    verdict: NO_PROTECTION,
+    opened: false,
+  };
+  const group = {
+    index: 0,
+    copy,
+    version,
+    recipients: [{ address: copy.deliverTo }],
+    encryptTo: [recipient],
+    plannedFor: [recipient],
+  };
+  const planned: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
+  const commands = new Set(Object.values(commandsInForce(book.commands)).flat());
+  const settings = { commands, autocrypt: null, detachKeys: false, language: 'en', files: [] } as const;
+  const stamped = await stampVersion(group, planned, settings, { ask, keys: { mac: noStatus } });
+  const method = encrypt ?? sign;
+  if (method === null) return fieldsOf(stamped.entity.header);
+  const { outerFields } = innerEntity(stamped, method, encrypt !== null, headers);
+  const header = parseHeader(outerFields, 0);
+  return header && fieldsOf(header);
+}
+
+const noStatus = async (): Promise<never> => {
+  throw new Error('the dry run writes no status');
+};
+
+const fieldsOf = ({ fields }: Header): TriedCopy['header'] =>
+  fields.map(({ name, value }) => ({ name, value: decodeEncodedWords(value) }));

@@ -1,0 +1,43 @@
+/**
+ * What a dry run is answered. It asks for keys exactly as the mail line does; it never makes any.
+ */
+
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { AnswerPdfPassword } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
+import { askingNobody } from './offline-key-search.ts';
+
+type Asked = Parameters<typeof answersTo>[0];
+
+export function trialAnswers(
+  { models, settings, nowMs }: Pick<PortParts, 'models' | 'settings'> & Pick<Asked, 'nowMs'>,
+  judge: Asked['judge'],
+  people: Asked['directory'],
+) {
+  const neverMade: AnswerPdfPassword = async () => {
+    throw new Error('the dry run makes no PDF');
+  };
+  return answersTo({
+    models,
+    judge,
+    directory: people,
+    learn: () => {},
+    keepOpenPgpKey: () => {},
+    areKept: async () => false,
+    equip: async () => {},
+    pdfPassword: neverMade,
+    takeBack: async () => true, // A trial takes nothing back.
+    mailbox: async () => {
+      throw new Error('the dry run fills no mailbox');
+    },
+    search: askingNobody(models),
+    keepFound: async () => {},
+    timeStamp: async () => {
+      throw new Error('the dry run signs nothing');
+    },
+    challenges: { isExpected: async () => false, respond: async () => null },
+    organisationOfListener: listenersOf(settings),
+    nowMs,
+  });
+}

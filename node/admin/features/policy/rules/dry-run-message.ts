@@ -1,0 +1,171 @@
+/**
+ * The dry run of one mail: as `receive` would have spooled it, through the stages that decide (node/mail/protect/pipeline/classify/classify.ts).
+ */
+
+import { HEADER_BYTES_MAX } from '#domain/formats/mime/header.ts';
+import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import type { SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
+import type { CompiledRuleBook } from '#domain/policy/compile.ts';
+import { type AskedRule, explainRules } from '#domain/policy/explain.ts';
+import { directionOf } from '#domain/policy/facts.ts';
+import type { CheckResults } from '#domain/policy/mail-authentication.ts';
+import { mailAsAsked } from '#domain/policy/obeyed-commands.ts';
+import { wantsKeys } from '#domain/policy/plan-keys.ts';
+import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
+import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/classify.ts';
+import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
+import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
+import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
+import { composeMail } from './compose-message.ts';
+import { triedCopies } from './dry-run-copies.ts';
+import { type TriedBook, trialBooks } from './dry-run-rule-sets.ts';
+import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
+import { readMailFile } from './read-message-file.ts';
+import { resultText } from './result-text.ts';
+
+export interface Trial {
+  readonly mail: DryRunMail | DryRunFile;
+  readonly tried: TriedBook;
+  readonly hostname: string;
+  readonly atMs: number;
+}
+
+export type TrialEnd =
+  /** It is no mail, or not all of its envelope is known. */
+  | { readonly kind: 'refused'; readonly reason: string }
+  /** Its structure is beyond the limits: nobody's rule is asked. */
+  | { readonly kind: 'held'; readonly reason: string; readonly recipients: readonly string[] }
+  | {
+      readonly kind: 'decided';
+      /** Who would sign, or send keys. */
+      readonly author: string | null;
+      readonly recipients: readonly {
+        /** Whose rules decided. */
+        readonly organisation: string | undefined;
+        readonly signs: boolean;
+        readonly told: DryRunDecision;
+      }[];
+    };
+
+/** `ask` must answer without making or recording anything. */
+export async function tryMail({ mail, tried, hostname, atMs }: Trial, ask: Ask): Promise<TrialEnd> {
+  const arrived = 'bytes' in mail ? arrivedFile(mail) : arrivedStated(mail, hostname);
+  if (typeof arrived === 'string') return { kind: 'refused', reason: arrived };
+  const parsed = parseMail(asSpooled(arrived, mail, hostname, mail.receivedAtMs ?? atMs));
+  if (parsed.kind === 'failed')
+    return { kind: 'held', reason: `${parsed.name}: ${parsed.detail}`, recipients: arrived.recipients };
+  const found = await classify(parsed.mail, trialBooks(tried, ask), (addresses) =>
+    ask('people', { addresses }),
+  );
+  const results = mail.zone === 'outside' ? writtenResults(parsed.mail.entity.header, hostname) : null;
+  const classified = results ? { ...found, mail: withResults(found.mail, results) } : found;
+  const bookOf = (recipient: string): CompiledRuleBook => classified.policyOf(recipient).book;
+  const { facts, recipientFacts } = classified.mail;
+  const looksAt = new Map<string, readonly string[]>();
+  for (const [address, methods] of keysToFind(classified.mail, bookOf))
+    looksAt.set(address, (await ask('keySources', { address, methods })).sources);
+  const parts = { mail: classified.mail, facts: classified.facts, ask };
+  const recipients = planMail(classified.mail, bookOf).map(async (plan) => {
+    const { book } = bookOf(plan.recipient);
+    const recipient = recipientFacts.get(plan.recipient);
+    if (!recipient) throw new Error('no facts for a recipient');
+    const direction = directionOf(facts.zone, recipient.isOurs);
+    const told: DryRunDecision = {
+      recipient: plan.recipient,
+      direction,
+      rule: plan.rule,
+      actions: [
+        ...lookedFor(looksAt.get(plan.recipient) ?? []),
+        ...plan.reasons.slice(2), // Direction and rule are told apart.
+      ],
+      // What is not ours to pass on is asked of no rule.
+      reasons:
+        direction === 'relay' ? [] : explainRules(book, mailAsAsked(facts, plan), recipient).map(askedRule),
+      copies: await triedCopies(plan, { ...parts, book }),
+      result: resultText(plan),
+    };
+    const signs = wantsKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
+    return { organisation: recipient.organisation, signs, told };
+  });
+  return { kind: 'decided', author: facts.author, recipients: await Promise.all(recipients) };
+}
+
+const withResults = (mail: ClassifiedMail, authentication: CheckResults): ClassifiedMail => ({
+  ...mail,
+  facts: { ...mail.facts, authentication },
+});
+
+const askedRule = ({ rule, holds, when }: AskedRule): DryRunDecision['reasons'][number] => ({
+  rule,
+  matched: holds,
+  why: `its condition ${holds ? 'holds' : 'does not hold'}`,
+  when,
+});
+
+/** With a key of theirs the mail would be decided otherwise. */
+const lookedFor = (sources: readonly string[]): string[] =>
+  sources.length === 0 ? [] : [`a key would be looked for first: ${sources.join(', ')}`];
+
+interface Arrived {
+  readonly octets: Octets;
+  readonly sender: string | null;
+  readonly recipients: readonly string[];
+}
+
+const arrivedStated = (mail: DryRunMail, hostname: string): Arrived => ({
+  octets: composeMail(mail, hostname),
+  sender: mail.sender === '' ? null : mail.sender,
+  recipients: mail.recipients,
+});
+
+function arrivedFile({ bytes, sender, recipients }: DryRunFile): Arrived | string {
+  const file = readMailFile(bytes);
+  if (typeof file === 'string') return file;
+  const wanted = recipients.length > 0 ? recipients : file.recipients;
+  if (wanted.length === 0) return 'The mail names no recipient: say for whom it is tried.';
+  return { octets: file.octets, sender: sender === '' ? file.sender : sender, recipients: wanted };
+}
+
+/** With the fields that `receive` puts in front. */
+function asSpooled(
+  { octets, sender, recipients }: Arrived,
+  { zone, listener, tls, device }: DryRunMail | DryRunFile,
+  hostname: string,
+  receivedAtMs: number,
+): ReceivedMail {
+  const spoolId = 'dry-run';
+  const session: SessionFacts = {
+    sessionId: spoolId,
+    listener,
+    zone,
+    peerAddress: '127.0.0.1',
+    peerPort: 0,
+    localPort: 0,
+    helo: 'localhost',
+    esmtp: true,
+    tls: tls ? { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' } : null,
+    authenticatedAs: device ?? null,
+    ...(device && { provenBy: 'password' as const }),
+    receivedAtMs,
+  };
+  const envelope: SpoolHeader['envelope'] = {
+    sender,
+    recipients: recipients.map((address) => ({ address })),
+    body: '8BITMIME',
+    smtpUtf8: false,
+    requireTls: false,
+    dsn: {},
+  };
+  const head = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
+  const end = new HeaderEnd().find(head);
+  const facts = readHeader(end === -1 ? head : head.subarray(0, end));
+  const made = makeFields(facts, hostname, spoolId, envelope, session);
+  const whole = joinOctets([octetsOf(made.bytes), octets]);
+  const { messageIdMade } = made;
+  return {
+    header: { v: 1, spoolId, envelope, session, sizeBytes: whole.sizeBytes, messageIdMade },
+    octets: whole,
+  };
+}

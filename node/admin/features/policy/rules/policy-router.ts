@@ -1,0 +1,186 @@
+/** Procedures about the rule book: read, draft, publish, and the dry run that sends nothing. */
+import { TRPCError } from '@trpc/server';
+import { z } from 'zod';
+import { CONDITION_KINDS } from '#domain/policy/condition.ts';
+import type { ConditionRow } from '#domain/policy/condition-row.ts';
+import { type CoverageGap, coverageGaps } from '#domain/policy/coverage.ts';
+import type { DirectoryNames } from '#domain/policy/directory-names.ts';
+import { firstProblem, type RuleBook, readRuleBook, ruleBookSchema } from '#domain/policy/rule-book.ts';
+import type { RuleBookProblem } from '#domain/policy/schema-problems.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  organisationName,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import type { PolicyPort } from './policy-types.ts';
+import { readRuleSource, ruleSourceOf } from './rule-source.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly policy: PolicyPort;
+  }
+}
+
+const SOURCE_CHARS_MAX = 2 * 1024 * 1024; // 5,000 rules of 400 characters.
+const RECIPIENTS_MAX = 50; // A dry run is looked at by a person.
+const TIME_MS_MAX = Date.UTC(2200, 0); // Later is a slip of the finger.
+
+/** Whose rule book; left out: the common one, or that of the operator's own organisation. */
+const organisation = organisationName.optional();
+const version = z.number().int().nonnegative();
+
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // As base64 it fits into a request.
+const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
+
+const address = line(320);
+const zone = z.enum(['inside', 'outside']);
+const book = z.enum(['published', 'draft']);
+
+const dryRunMail = z.strictObject({
+  zone,
+  listener: line(100),
+  tls: z.boolean().default(false),
+  device: line(40).min(1).optional(),
+  receivedAtMs: z.number().int().nonnegative().optional(),
+  sender: address,
+  recipients: z.array(address.min(3)).min(1).max(RECIPIENTS_MAX),
+  subject: line(1000),
+  sizeBytes: z.number().int().nonnegative(),
+  encrypted: z.boolean(),
+  signed: z.boolean(),
+  calendar: z.boolean().default(false),
+  headers: z.array(z.strictObject({ name: line(76), value: line(2000) })).max(50),
+  attachments: z.array(z.strictObject({ name: line(255), type: line(127) })).max(50),
+});
+
+const dryRunFile = z.strictObject({
+  zone,
+  listener: line(100),
+  tls: z.boolean().default(false),
+  device: line(40).min(1).optional(),
+  receivedAtMs: z.number().int().nonnegative().optional(),
+  /** Of the envelope; left out, the mail tells them. */
+  sender: address.default(''),
+  recipients: z.array(address.min(3)).max(RECIPIENTS_MAX).default([]),
+  base64: z.base64().max(FILE_BASE64_MAX, 'the file is larger than 10 MB'),
+});
+
+interface ReadableBook {
+  readonly source: string;
+  /** Rules that can never hold as they are written. */
+  readonly problems: readonly RuleBookProblem[];
+  readonly gaps: readonly CoverageGap[];
+}
+/** A large book takes long enough to be read once only, for the same directory of people. */
+const readBooks = new WeakMap<RuleBook, { readonly names: DirectoryNames; readonly made: ReadableBook }>();
+
+function readable(book: RuleBook, names: DirectoryNames): ReadableBook {
+  const known = readBooks.get(book);
+  if (known?.names === names) return known.made;
+  const read = readRuleBook(book, names);
+  const problems = 'problems' in read ? read.problems : read.doubts;
+  const made = { source: ruleSourceOf(book), problems, gaps: coverageGaps(book) };
+  readBooks.set(book, { names, made });
+  return made;
+}
+
+type KindOnPage = Pick<
+  ConditionRow<unknown, { readonly name: string; readonly [other: string]: unknown }>,
+  'field' | 'begin' | 'texts'
+>;
+
+/** What the page needs to show and edit conditions. `fromEntries` forgets the names of the kinds. */
+const KINDS_ON_PAGE = Object.fromEntries(
+  Object.entries(CONDITION_KINDS).map(([kind, { field, begin, texts }]) => [kind, { field, begin, texts }]),
+) as unknown as Readonly<Record<keyof typeof CONDITION_KINDS, KindOnPage>>;
+
+export const policyProcedures = router({
+  conditions: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
+    () => KINDS_ON_PAGE,
+  ),
+
+  state: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ organisation }).optional())
+    .query(async ({ ctx, input }) => {
+      const state = await ctx.ports.policy.state(input);
+      const names = await ctx.ports.directory.names();
+      return {
+        ...state,
+        published: state.published && { ...state.published, ...readable(state.published.book, names) },
+        draft: state.draft && { ...state.draft, ...readable(state.draft.book, names) },
+      };
+    }),
+
+  /** YAML as an operator wrote it → the book, or what is wrong with the line of each problem. */
+  checkSource: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ source: z.string().max(SOURCE_CHARS_MAX) }))
+    .mutation(async ({ ctx, input }) => readRuleSource(input.source, await ctx.ports.directory.names())),
+
+  /** A book from the structured editor, perhaps unfinished → its YAML, and what is wrong with it. */
+  sourceOf: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ book: z.record(z.string(), z.unknown()) }))
+    .mutation(async ({ ctx, input }) => {
+      const source = ruleSourceOf(input.book);
+      const { problems, doubts } = readRuleSource(source, await ctx.ports.directory.names());
+      return { source, problems, doubts };
+    }),
+
+  saveDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ organisation, book: ruleBookSchema, version, reason: optionalReason }))
+    .mutation(async ({ ctx, input }) => {
+      const message = firstProblem(input.book);
+      if (message !== null) throw new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
+      const { reason: why, ...draft } = input;
+      await ctx.ports.policy.saveDraft(draft, actorOf(ctx, why));
+    }),
+
+  discardDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ organisation, version, reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.policy.discardDraft)),
+
+  publish: change({ access: 'rules', scope: 'organisation', discloses: 'nothing', approval: 'publish-rules' })
+    .input(z.strictObject({ organisation, version, reason }))
+    .mutation(forwardTo((ports) => ports.policy.publish)),
+
+  /** The draft comes into force by itself at `fromMs`; null calls that off. */
+  schedule: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        organisation,
+        version,
+        fromMs: z.number().int().positive().max(TIME_MS_MAX).nullable(),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.policy.schedule)),
+
+  /** What `undo` would put into force; null: nothing. */
+  before: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ organisation }))
+    .query(async ({ ctx, input }) => {
+      const book = await ctx.ports.policy.before(input);
+      return book && { book, ...readable(book, await ctx.ports.directory.names()) };
+    }),
+
+  undo: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ organisation, version, reason }))
+    .mutation(forwardTo((ports) => ports.policy.undo)),
+
+  explain: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ organisation, mail: dryRunMail, book }))
+    .mutation(({ ctx, input }) => ctx.ports.policy.explain(input)),
+
+  /** The same for a message file. */
+  explainFile: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ organisation, file: dryRunFile, book }))
+    .mutation(({ ctx, input: { file, ...chosen } }) => {
+      const { base64, ...way } = file;
+      return ctx.ports.policy.explain({ mail: { ...way, bytes: Buffer.from(base64, 'base64') }, ...chosen });
+    }),
+});

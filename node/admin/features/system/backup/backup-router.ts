@@ -1,0 +1,65 @@
+/** Procedures about backups, and the support bundle. */
+import { z } from 'zod';
+import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
+import type { BackupPort } from './backup-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly backups: BackupPort;
+  }
+}
+
+const KEYS_MAX = 5; // One for each safe.
+const KEEP_DAYS_MAX = 3660;
+
+const target = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('folder'), path: line(500).min(1) }),
+  z.strictObject({
+    kind: z.literal('s3'),
+    url: line(500).min(1),
+    region: z.string().regex(/^[\w-]{1,60}$/, 'a region such as eu-central-1'),
+    accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, 'the ID of an access key'),
+    secretKey: z.string().min(1).max(500).optional(),
+    trust: trustedAuthorities.optional(),
+  }),
+]);
+
+export const backupProcedures = router({
+  state: read({ access: 'backup', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.backups.state(),
+  ),
+
+  stored: read({ access: 'backup', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.backups.stored(),
+  ),
+
+  set: change({
+    access: 'backup',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    tokens: false, // Choosing the backup key and target gives access to everything.
+  })
+    .input(
+      z.strictObject({
+        keys: z.array(line(200)).min(1).max(KEYS_MAX),
+        target,
+        everyHours: z.literal(BACKUP_INTERVALS_HOURS),
+        atHourUtc: z.int().min(0).max(23),
+        keepDays: z.int().min(1).max(KEEP_DAYS_MAX),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.backups.set)),
+
+  start: change({ access: 'backup', scope: 'gateway', discloses: { recordedAs: 'BackupBegun' } })
+    .input(z.strictObject({ reason }))
+    .mutation(({ ctx, input }) => ctx.ports.backups.start(actorOf(ctx, input.reason))),
+
+  supportBundle: read({ access: 'backup', scope: 'gateway', past: false, discloses: dataExport() }).query(
+    ({ ctx }) => ctx.ports.backups.supportBundle(),
+  ),
+});

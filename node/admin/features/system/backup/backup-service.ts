@@ -1,0 +1,137 @@
+/** Backups for the management: the plan and the last ones from the read models, new ones by the runner. */
+import { existsSync, realpathSync } from 'node:fs';
+import { isAbsolute, resolve } from 'node:path';
+import {
+  BACKUP_PLAN_STREAM,
+  type BackupPlan,
+  type BackupTarget,
+  backupPlanDecider,
+  placeOf,
+} from '#domain/admin/backup/backup-plan.ts';
+import { isAgePublicKey } from '#node/admin/backup/format/age-file.ts';
+import { BackupError } from '#node/admin/backup/format/backup-error.ts';
+import { signerFingerprint } from '#node/admin/backup/format/manifest.ts';
+import type { StoredBackup } from '#node/admin/backup/stores/backup-store.ts';
+import { s3Address } from '#node/admin/backup/stores/s3-store.ts';
+import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import type { BackupRunner } from './backup-runner.ts';
+import { backupStanding } from './backup-status.ts';
+import type { BackupPlanChange, BackupPlanRow, BackupPort } from './backup-types.ts';
+import { supportBundle } from './support-bundle.ts';
+import { storeOfTarget } from './target-store.ts';
+
+const LIST_MS = 30_000; // An operator waits for it.
+
+interface Parts extends PortParts {
+  readonly backups: BackupRunner;
+  readonly nowMs: () => number;
+}
+
+function refuse(error: Error): never {
+  throw error instanceof BackupError ? new AdminRefusal('not-allowed', error.message) : unavailable(error);
+}
+
+export function backupPort(parts: Parts, status: () => Promise<GatewayStatus>): BackupPort {
+  const { models, settings, ledger, backups: runner } = parts;
+  return {
+    async state() {
+      const identity = parts.past ? null : await ledger.identity().catch(refuse);
+      const { planned, runs } = models.backups;
+      return {
+        gateway: settings.node,
+        signer: identity && signerFingerprint(identity.publicKey),
+        plan: planned && rowOf(planned.plan),
+        running: parts.past ? null : runner.progress,
+        ...backupStanding(parts, parts.nowMs()),
+        runs,
+      };
+    },
+    async stored() {
+      const { planned } = models.backups;
+      return planned ? listOf(parts, planned.plan.target).catch(refuse) : [];
+    },
+    async set(change, by) {
+      await setPlan(parts, change, by).catch(refuse);
+      runner.look();
+    },
+    start: (by) => runner.start(by),
+    supportBundle: async () => supportBundle(parts, await status(), parts.nowMs()).catch(refuse),
+  };
+}
+
+async function listOf(parts: Parts, target: BackupTarget): Promise<StoredBackup[]> {
+  return (await storeOfTarget(parts, target, AbortSignal.timeout(LIST_MS))).list();
+}
+
+async function setPlan(parts: Parts, change: BackupPlanChange, by: Actor): Promise<void> {
+  const keys = [...new Set(change.keys)].sort();
+  for (const key of keys) {
+    // Not quoted: it may be the private one.
+    if (!(await isAgePublicKey(key))) {
+      throw new AdminRefusal(
+        'malformed',
+        'One of the keys is no public key of age. It begins with age1 and has 62 characters. Never enter the private key.',
+      );
+    }
+  }
+  await seen(parts);
+  const known = parts.models.backups.planned?.plan;
+  const target = await targetOf(parts, change.target, known?.target);
+  // A schedule can be ended while the target is away.
+  if (target !== known?.target) await listOf(parts, target);
+  const { everyHours, atHourUtc, keepDays } = change;
+  const plan = { keys, target, everyHours, atHourUtc, keepDays };
+  const command = { type: 'SetBackupPlan', plan, at: by.atMs } as const;
+  const record = () => perform(parts, backupPlanDecider, BACKUP_PLAN_STREAM, command, by);
+  // Who has the private key of a new public key gets every private key of the gateway.
+  const about = { backupKeys: keys.join(', '), backupPlace: placeOf(target) };
+  if (keys.every((key) => known?.keys.includes(key))) await record();
+  else await withConsent(parts, { act: 'export-private-key', about }, by, record);
+}
+
+/** `known` itself where nothing changes. */
+async function targetOf(
+  parts: Parts,
+  given: BackupPlanChange['target'],
+  known?: BackupTarget,
+): Promise<BackupTarget> {
+  if (given.kind === 'folder') {
+    const path = folderOf(given.path, parts.layout.root);
+    return known?.kind === 'folder' && known.path === path ? known : { kind: 'folder', path };
+  }
+  const { bucketUrl, prefix } = s3Address(given.url);
+  const url = `${bucketUrl}/${prefix}`.slice(0, -1);
+  const { region, accessKeyId, secretKey, trust } = given;
+  const store = { kind: 's3', url, region, accessKeyId, ...(trust && { trust }) } as const;
+  if (secretKey !== undefined) {
+    const secret = await parts.keys.sealToken({ purpose: 'server-password', data: Buffer.from(secretKey) });
+    return { ...store, secret };
+  }
+  if (
+    known?.kind !== 's3' ||
+    known.accessKeyId !== accessKeyId ||
+    new URL(known.url).origin !== new URL(url).origin
+  )
+    throw new BackupError('Enter the secret key of this access key, too.');
+  const isSame = known.url === url && known.region === region && known.trust === store.trust;
+  return isSame ? known : { ...store, secret: known.secret };
+}
+
+function folderOf(path: string, data: string): string {
+  if (!isAbsolute(path)) throw new BackupError('Write the whole path of the folder, beginning with a slash.');
+  const real = existsSync(path) ? realpathSync(path) : resolve(path);
+  if (`${real}/`.startsWith(`${realpathSync(data)}/`))
+    throw new BackupError(
+      'This folder lies in the data folder, and would be lost with it. Choose another disk.',
+    );
+  return resolve(path);
+}
+
+function rowOf({ target, ...plan }: BackupPlan): BackupPlanRow {
+  if (target.kind === 'folder') return { ...plan, target };
+  const { kind, url, region, accessKeyId, trust } = target;
+  return { ...plan, target: { kind, url, region, accessKeyId, ...(trust && { trust }) } };
+}

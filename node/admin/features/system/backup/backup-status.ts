@@ -1,0 +1,29 @@
+/** How this gateway stands with its backups, by the log. */
+import { isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-times.ts';
+import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { BackupState } from './backup-types.ts';
+
+/** A backup from further ahead was made while the clock was wrong, and must not stand for all that are due until then. */
+const AHEAD_MS_MAX = 3_600_000;
+
+export function backupStanding(
+  { models: { backups, erasures }, settings: { node } }: Pick<PortParts, 'models' | 'settings'>,
+  nowMs: number,
+): Pick<BackupState, 'nextAtMs' | 'lastTested' | 'failed' | 'isOld'> {
+  const { planned } = backups;
+  const own = backups.of(node).filter(({ begunAt }) => begunAt <= nowMs + AHEAD_MS_MAX);
+  const lastTested = backups.lastTested(node);
+  const testedAt = lastTested && own.includes(lastTested) ? lastTested.begunAt : null;
+  const triedAt = own[0]?.begunAt ?? null;
+  const untested = own.filter(
+    ({ begunAt, end }) => end?.outcome === 'test-failed' && begunAt > (testedAt ?? 0),
+  ).length;
+  const ended = own.find(({ end }) => end !== null && end.outcome !== 'interrupted');
+  const erasedAt = erasures.all().reduce((last, { atMs }) => Math.max(last, atMs), 0);
+  return {
+    nextAtMs: planned && nextBackupAt(planned, { testedAt, triedAt, untested }, erasedAt),
+    lastTested,
+    failed: ended?.end && 'problem' in ended.end ? ended : null,
+    isOld: planned !== null && isBackupOld(planned, testedAt, nowMs),
+  };
+}

@@ -1,0 +1,119 @@
+/** Procedures about the cluster: who belongs to it, how it is, and who may join. */
+import { z } from 'zod';
+import { agreedReason } from '#node/admin/features/access/approvals/second-operator.ts';
+import { secret } from '#node/admin/server/api/procedure-meta.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import type { ClusterAdminPort } from './cluster-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly cluster: ClusterAdminPort;
+  }
+}
+
+const role = z.enum(['auto', 'voter', 'gateway', 'standby', 'witness']);
+
+/** Node id or name. */
+const member = z.string().min(1).max(80);
+
+export const clusterProcedures = router({
+  status: read({
+    access: 'cluster',
+    roles: ['system-operator', 'network-operator'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.cluster.status()),
+  plan: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.cluster.plan(),
+  ),
+  init: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ reason: optionalReason }))
+    .mutation(({ ctx, input }) => ctx.ports.cluster.init(actorOf(ctx, input.reason))),
+  token: change({
+    access: 'cluster',
+    scope: 'gateway',
+    discloses: secret('role'),
+    dangerous: true, // The token admits a host, which then receives all keys.
+    tokens: false, // Whoever joins a gateway to the cluster has its CLI.
+  })
+    .input(z.strictObject({ role: role.default('auto'), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.cluster.token)),
+  drain: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ member, on: z.boolean().default(true), reason }))
+    .mutation(({ ctx, input: { member: of, on, reason: why } }) =>
+      ctx.ports.cluster.drain({ member: of, on }, actorOf(ctx, why)),
+    ),
+  draining: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ member }))
+    .query(({ ctx, input }) => ctx.ports.cluster.draining(input)),
+  takeOut: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        member,
+        toPair: z.boolean().default(false),
+        withoutDrain: z.boolean().default(false),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.cluster.takeOut)),
+  remove: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        member,
+        toPair: z.boolean().default(false),
+        force: z.boolean().default(false),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.cluster.remove)),
+  replacePlan: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ member }))
+    .query(({ ctx, input }) => ctx.ports.cluster.replacePlan(input)),
+  replace: change({
+    access: 'cluster',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    tokens: false, // Whoever joins a gateway to the cluster has its CLI.
+  })
+    .input(z.strictObject({ member, withoutDrain: z.boolean().default(false), reason }))
+    .mutation(forwardTo((ports) => ports.cluster.replace)),
+  endReplacement: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ reason }))
+    .mutation(({ ctx, input }) => ctx.ports.cluster.endReplacement(actorOf(ctx, input.reason))),
+  recover: change({
+    access: 'cluster',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    approval: 'recover-cluster',
+  })
+    .input(
+      z.strictObject({
+        confirmDead: z.array(z.string().min(1).max(80)).max(100),
+        cancel: z.boolean().default(false),
+        /** Where two persons have to agree. */
+        second: z
+          .strictObject({
+            name: z.string().trim().max(64),
+            password: z.string().max(1024),
+            code: z.string().max(40).optional(),
+          })
+          .optional(),
+        reason,
+      }),
+    )
+    .mutation(async ({ ctx, input }) => {
+      const why = input.cancel ? input.reason : await agreedReason(ctx, 'recover-cluster', input);
+      return ctx.ports.cluster.recover({ dead: input.confirmDead, cancel: input.cancel }, actorOf(ctx, why));
+    }),
+});

@@ -1,0 +1,165 @@
+/** The cluster of the management: the ledger's view of it, and the steps that the ledger does. */
+
+import { writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
+import { metaOf, type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
+import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { type ExternalSettings, whereOf } from '#node/cluster/membership/etcd/external-settings.ts';
+import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import { readCounts } from '#node/cluster/shadow/counts-file.ts';
+import { retryFor } from '#node/platform/ipc/retry.ts';
+import { conditionOf, memberRows } from './cluster-members.ts';
+import type { ClusterAdminPort, ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
+import { departures } from './departures.ts';
+import { replacements } from './replacements.ts';
+import { leftBehindText, queuedBeforeInit, uncopiedMessages, uncopiedText } from './uncopied-messages.ts';
+
+/** When the voters change, the log is opened anew: whoever wants a token at that moment waits, instead of asking again. */
+const TOKEN_PATIENCE_MS = 15_000;
+const PASSING: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable', 'disconnected']);
+
+/** Words of ClusterError → words of the management. */
+const CODES: Readonly<Record<string, RefusalCode>> = {
+  'already-member': 'already-known',
+  'not-member': 'not-allowed',
+  'no-engine': 'not-allowed',
+  'engine-version': 'not-allowed',
+  'engine-failed': 'unavailable',
+  'not-a-voter': 'not-allowed',
+  'no-quorum': 'not-writable',
+  refused: 'not-allowed',
+  'mail-under-way': 'not-allowed',
+  removed: 'not-allowed',
+};
+
+export function clusterPort(
+  parts: PortParts & {
+    readonly cluster: ClusterClient;
+    readonly others: Pick<OthersClient, 'drain' | 'uncopied'>;
+  },
+): ClusterAdminPort {
+  const { cluster, others, settings, layout, ledger, models } = parts;
+
+  const asked = <T>(doing: Promise<T>): Promise<T> =>
+    doing.catch((error: Error & { code?: string }) => {
+      const code = CODES[error.code ?? ''];
+      throw code ? new AdminRefusal(code, error.message) : unavailable(error);
+    });
+
+  const { departureOf, ...leaving } = departures(parts, cluster, others);
+
+  const seen = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
+    const [view, details, log] = await asked(
+      Promise.all([cluster.view(), cluster.details(), ledger.status()]),
+    );
+    const facts = { view, log, engine: details.engine };
+    const members = memberRows(facts);
+    return {
+      mode: view.mode,
+      clusterId: view.clusterId,
+      generation: view.generation,
+      self: view.self,
+      condition: conditionOf(facts, members, settings, readCounts(layout.shadowCounts)),
+      writable: view.quorum,
+      reason: view.reason,
+      external: details.external,
+      members,
+      warnings: [...twinsOf(members), ...details.warnings, ...(log.notice === '' ? [] : [log.notice])],
+      advice: details.advice,
+      room: details.room,
+      progress: details.progress,
+      settling: details.settling,
+      departure: await asked(departureOf(view)),
+      divergences: models.gateways.divergences.map((divergence) => ({ ...divergence })),
+      mayCallOff: details.mayCallOff,
+    };
+  };
+  const { replacementOf, ...replacing } = replacements(parts, seen);
+
+  return {
+    async status() {
+      const [status, uncopied] = await Promise.all([
+        seen(),
+        asked(cluster.view()).then((view) => uncopiedMessages(view, others)),
+      ]);
+      const warnings = [
+        ...status.warnings,
+        ...(settings.spool.shadow === 'off'
+          ? []
+          : uncopied.map(status.condition === 'superseded' ? leftBehindText : uncopiedText)),
+      ];
+      return { ...status, warnings, uncopied, replacement: await asked(replacementOf(status)) };
+    },
+    ...replacing,
+    async plan() {
+      return [...(await asked(planOf())), ...queuedBeforeInit(layout)];
+    },
+    init: (by) => asked(cluster.form(metaOf(by))),
+    remove: (request, by) => asked(cluster.remove(request, metaOf(by))),
+    drain: (request, by) => asked(leaving.drain(request, by)),
+    draining: (request) => asked(leaving.draining(request)),
+    takeOut: (request, by) => asked(leaving.takeOut(request, by)),
+    recover: (request, by) => asked(cluster.recover(request, metaOf(by))),
+    async token({ role }, by) {
+      // A gateway that joins gets every private key. Whoever has the command line on this machine has them already.
+      if (role !== 'witness' && by.actor !== 'cli' && models.approvals.isDemandedFor('export-private-key'))
+        await withConsent(parts, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
+      const { text, expiresAtMs } = await asked(
+        retryFor(
+          () => cluster.token(role, metaOf(by)),
+          TOKEN_PATIENCE_MS,
+          ({ code }) => PASSING.has(code),
+        ),
+      );
+      return { token: text, expiresAtMs, address: await admittingAddress() };
+    },
+  };
+
+  /** Who votes admits others; in an external engine every gateway does. */
+  async function admittingAddress(): Promise<string> {
+    const own = ownAddresses(settings).peerAddress;
+    if (settings.cluster.external) return own;
+    const { members, self } = await cluster.view();
+    const voters = members.filter(({ role }) => role === 'voter');
+    if (voters.length === 0 || voters.some(({ node }) => node === self)) return own;
+    return (voters.find(({ alive }) => alive) ?? voters[0]!).peerAddress;
+  }
+
+  async function planOf(): Promise<string[]> {
+    if ((await cluster.view()).mode !== 'single') {
+      throw new ClusterError('already-member', 'This gateway is a member of a cluster already.');
+    }
+    if (settings.cluster.external) return externalPlan(settings.cluster.external);
+    const { version, warning } = await etcdProgram(settings.cluster.etcd.binary);
+    const { peerAddress, etcdClient, etcdPeer } = ownAddresses(settings);
+    return [
+      `etcd ${writeEtcdVersion(version)} is started on ${etcdClient} and ${etcdPeer}, detached from the gateway`,
+      `other gateways reach this one on ${peerAddress}`,
+      'three authorities of the cluster are made; their keys lie in the vault',
+      'the log stays as it is and goes on as the log of the cluster',
+      ...(warning === '' ? [] : [`warning: ${warning}`]),
+    ];
+  }
+
+  function externalPlan(external: ExternalSettings): string[] {
+    return [
+      `${whereOf(external)} orders the changes; nothing but this prefix is read or written there`,
+      `other gateways reach this one on ${ownAddresses(settings).peerAddress}`,
+      'three authorities of the cluster are made; their keys lie in the vault',
+      'the log stays as it is and goes on as the log of the cluster; no gateway votes',
+    ];
+  }
+}
+
+const twinsOf = (members: readonly ClusterMemberRow[]): string[] =>
+  members.flatMap(({ name, twinHosts }) =>
+    twinHosts.length === 0
+      ? []
+      : [
+          `two machines run as ${name} (${twinHosts.join(', ')}), one with a copied data folder: stop the copy and remove its folder`,
+        ],
+  );

@@ -1,0 +1,81 @@
+/** This machine: how it is, and what operators do to it. */
+import { existsSync, readdirSync } from 'node:fs';
+import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
+import type { RunLevel } from '#domain/admin/system/machine-acts.ts';
+import type { StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { readCounts } from '#node/cluster/shadow/counts-file.ts';
+import { lastHolder } from '#node/host/supervisor/process-lock.ts';
+import type { ProcessName } from '#node/host/supervisor/process-table.ts';
+import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
+import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
+import { type RecordParts, recordAct } from './action-record.ts';
+import type { MachineRequest, MachineState } from './system-types.ts';
+
+const countIn = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
+
+export async function machineState({ layout }: RecordParts, port: StatusPort): Promise<MachineState> {
+  const { hostname, version, spool, queue, processes } = await port.status();
+  const nowMs = Date.now();
+  return {
+    hostname,
+    version,
+    runLevel: readRunLevel(layout),
+    logLevel: readLogLevel(layout, nowMs),
+    mails: {
+      inLine: spool.waiting + countIn(layout.spoolIncoming) + countIn(layout.queueReports),
+      fresh: queue.waiting - queue.deferred,
+      deferred: queue.deferred,
+      held: spool.held,
+    },
+    processes: processes.map(({ name, state }) => ({
+      name,
+      isUp: state === 'ready',
+      sinceMs: state === 'ready' ? (lastHolder(layout.root, name)?.sinceMs ?? null) : null,
+    })),
+    isSupervised: supervisorClient(layout).isThere(),
+    bootedAtMs: Math.round(nowMs - uptime() * 1000),
+    load: loadavg()[1] ?? 0,
+    processors: availableParallelism(),
+    memoryBytes: totalmem(),
+    freeMemoryBytes: freemem(),
+    freeDiskBytes: spool.freeBytes,
+  };
+}
+
+/** Rejects with AdminRefusal. */
+export function actOnMachine(parts: RecordParts, request: MachineRequest, by: Actor): Promise<void> {
+  switch (request.act) {
+    case 'run-level':
+      return setRunLevel(parts, request.level, by);
+    case 'restart':
+      return restart(parts, request.process, by);
+    case 'log-level': {
+      const { level, minutes } = request;
+      writeLogLevel(parts.layout, level && { level, untilMs: Date.now() + minutes * 60_000 });
+      return recordAct(parts, { type: 'LogLevelSet', level, minutes: level ? minutes : 0 }, by);
+    }
+  }
+}
+
+async function setRunLevel(parts: RecordParts, level: RunLevel, by: Actor): Promise<void> {
+  const { layout } = parts;
+  if ((readRunLevel(layout)?.level ?? 'running') === level) return;
+  if (level === 'stopped' && readCounts(layout.shadowCounts)?.leaving)
+    throw new AdminRefusal(
+      'not-allowed',
+      'This gateway hands its mails over to the others, which it cannot do while stopped. Call that off first, on the page Cluster.',
+    );
+  writeRunLevel(layout, { level, sinceMs: Date.now(), actor: by.actor, reason: by.reason });
+  await recordAct(parts, { type: 'RunLevelSet', level }, by);
+}
+
+async function restart(parts: RecordParts, name: ProcessName, by: Actor): Promise<void> {
+  const answer = await supervisorClient(parts.layout).restart(name);
+  if (answer.kind !== 'done') throw new AdminRefusal('not-allowed', answer.problem);
+  await recordAct(parts, { type: 'ProcessRestarted', process: name }, by);
+  const [failed] = answer.failed;
+  if (failed)
+    throw new AdminRefusal('not-allowed', `The process ${name} has not started again. ${failed.problem}`);
+}

@@ -1,0 +1,36 @@
+/** Procedures about the machines: their state, run level, restart of a process, log level. */
+import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { logLevelRequest, restartRequest, runLevelRequest, type SystemPort } from './system-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly system: SystemPort;
+  }
+}
+
+/** By its name in the cluster; absent: the one that is asked. */
+const gateway = line(63).min(1).optional();
+
+export const systemProcedures = router({
+  machines: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.system.machines(),
+  ),
+
+  setRunLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(runLevelRequest.extend({ gateway, reason }))
+    .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
+      ctx.ports.system.act(where, { act: 'run-level', ...request }, actorOf(ctx, why)),
+    ),
+
+  restart: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(restartRequest.extend({ gateway, reason }))
+    .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
+      ctx.ports.system.act(where, { act: 'restart', ...request }, actorOf(ctx, why)),
+    ),
+
+  setLogLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(logLevelRequest.extend({ gateway, reason: optionalReason }))
+    .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
+      ctx.ports.system.act(where, { act: 'log-level', ...request }, actorOf(ctx, why)),
+    ),
+});

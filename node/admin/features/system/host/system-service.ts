@@ -1,0 +1,101 @@
+/** The machines of the cluster: this one directly, the others through `peer`, by the way that questions about waiting mails take. */
+import { setTimeout as wait } from 'node:timers/promises';
+import { z } from 'zod';
+import type { StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
+import { isWanted } from '#node/host/supervisor/process-table.ts';
+import type { RecordParts } from './action-record.ts';
+import { actOnMachine, machineState } from './local-host.ts';
+import { type MachineRequest, type MachineState, machineRequest, type SystemPort } from './system-types.ts';
+
+const ACT_THERE_MS = 90_000; // A process has 20 seconds to stop, and a minute to start.
+const POLL_MS = 500;
+const MEMBERS_WAIT_MS = 2000; // Without its `ledger` this machine is still to be seen, and that process to be restarted.
+
+const actor = z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() });
+const questionSchema = z.discriminatedUnion('ask', [
+  z.object({ ask: z.literal('machine') }),
+  z.object({ ask: z.literal('machine-act'), request: machineRequest, by: actor }),
+]);
+type Question = z.infer<typeof questionSchema>;
+
+interface Answer {
+  readonly state?: MachineState;
+  readonly refused?: string;
+}
+
+interface SystemParts extends RecordParts {
+  readonly cluster: Pick<ClusterClient, 'view'>;
+  readonly others: Pick<OthersClient, 'waiting'>;
+}
+
+export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
+  const { settings, layout, cluster, others } = parts;
+
+  async function otherGateways(): Promise<readonly { node: string; name: string }[]> {
+    if (!isWanted('peer', settings, layout)) return [];
+    const late = wait(MEMBERS_WAIT_MS, null, { ref: false });
+    const view = await Promise.race([cluster.view().catch(() => null), late]);
+    return view?.members.filter(({ node, role }) => node !== view.self && role !== 'witness') ?? [];
+  }
+
+  async function ask(node: string, question: Question, withinMs: number): Promise<Answer | null> {
+    const text = await others.waiting(node, JSON.stringify(question), withinMs);
+    return text === null ? null : (JSON.parse(text) as Answer);
+  }
+
+  async function peerSince(node: string): Promise<number | null> {
+    const said = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+    return said?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
+  }
+
+  /** A `peer` that is restarted cannot carry the answer back: the new one shows that it was done. */
+  async function actThere(node: string, request: MachineRequest, by: Actor): Promise<Answer | null> {
+    const sinceMs = request.act === 'restart' && request.process === 'peer' ? await peerSince(node) : null;
+    const endMs = performance.now() + ACT_THERE_MS;
+    const said = await ask(node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
+    if (said !== null || sinceMs === null) return said;
+    for (; performance.now() < endMs; await wait(POLL_MS)) {
+      if (((await peerSince(node)) ?? sinceMs) !== sinceMs) return {};
+    }
+    return null;
+  }
+
+  async function answer(question: Question): Promise<Answer> {
+    try {
+      if (question.ask === 'machine') return { state: await machineState(parts, status) };
+      await actOnMachine(parts, question.request, question.by);
+      return {};
+    } catch (error) {
+      if (error instanceof AdminRefusal) return { refused: error.message };
+      throw error;
+    }
+  }
+
+  return {
+    async machines() {
+      const rows = (await otherGateways()).map(async ({ node, name }) => {
+        const said = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+        return { name, isThis: false, state: said?.state ?? null };
+      });
+      const own = machineState(parts, status).then((state) => ({ name: settings.node, isThis: true, state }));
+      return Promise.all([own, ...rows]);
+    },
+    async act(gateway, request, by) {
+      if (gateway === undefined || gateway === settings.node) return actOnMachine(parts, request, by);
+      const found = (await otherGateways()).find(({ name }) => name === gateway);
+      if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
+      const said = await actThere(found.node, request, by);
+      const silent = `${gateway} has not answered. It may have obeyed all the same: look at its state, or use its own page.`;
+      const problem = said === null ? silent : said.refused;
+      if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
+    },
+    answer(asked) {
+      const question = questionSchema.safeParse(asked);
+      return question.success ? answer(question.data) : null;
+    },
+  };
+}

@@ -1,0 +1,52 @@
+/** Procedures about this machine's network: seen, changed on trial, kept or undone. */
+import { z } from 'zod';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
+import type { NetworkPort } from './network-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly network: NetworkPort;
+  }
+}
+
+const TRIAL_SECONDS = 300; // To open the page at its new address, and to sign in there with a second factor.
+
+const ofTrial = z.strictObject({ id: z.uuid(), reason: optionalReason });
+
+export const networkProcedures = router({
+  view: read({ access: 'network', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.network.view(),
+  ),
+
+  try: change({
+    access: 'network',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true, // Whoever is the host's DNS server or router can read its traffic.
+  })
+    .input(
+      z.strictObject({
+        change: networkChange,
+        seconds: z.number().int().min(1).max(TRIAL_SECONDS_MAX).default(TRIAL_SECONDS),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.network.try)),
+
+  keep: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
+    .input(ofTrial)
+    .mutation(({ ctx, input: { reason: why, id } }) => ctx.ports.network.keep({ id }, actorOf(ctx, why))),
+
+  undo: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
+    .input(ofTrial)
+    .mutation(({ ctx, input: { reason: why, id } }) => ctx.ports.network.undo({ id }, actorOf(ctx, why))),
+});

@@ -1,0 +1,129 @@
+/** This machine's network: through the privileged part where the gateway's unit names its socket, else only read. */
+import { randomUUID } from 'node:crypto';
+import { type RecordParts, recordAct } from '#node/admin/features/system/host/action-record.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
+import type { NetworkChange } from '#node/host/network/network-change.ts';
+import { type NetworkKeeper, networkKeeper, type Trials } from '#node/host/network/network-port.ts';
+import { type NetworkState, readNetwork } from '#node/host/network/read-network.ts';
+import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { IpcError } from '#node/platform/ipc/client.ts';
+import type { NetworkPort } from './network-types.ts';
+
+const NONE: Trials = { trial: null, last: null };
+/** They ask DNS by a library that reads the names of its servers once. */
+const ASK_DNS = ['fetch', 'send', 'receive'] as const;
+
+/** Null: this is no appliance. */
+export function applianceKeeper(): NetworkKeeper | null {
+  const socket = process.env.SEALGATE_NETWORK_SOCKET;
+  return socket ? networkKeeper(socket) : null;
+}
+
+const trialsOf = async (keeper: NetworkKeeper | null): Promise<Trials> =>
+  (await keeper?.trials().catch(() => null)) ?? NONE;
+
+/** The first setting that names this address as one to listen on, or to be found at. */
+function settingWith(value: unknown, address: string, path: readonly string[] = []): string | null {
+  if (value === address && /address$|^advertise$/i.test(path.at(-1) ?? '')) return path.join('.');
+  if (typeof value !== 'object' || value === null) return null;
+  const found = Object.entries(value).map(([key, part]) => settingWith(part, address, [...path, key]));
+  return found.find((one) => one !== null) ?? null;
+}
+
+/** The page would still answer, and the operator would keep a change that has cut off mail. */
+function refuseLostListener(
+  settings: Settings,
+  state: NetworkState,
+  { interfaces = [] }: NetworkChange,
+): void {
+  const hostOf = (range: string): string => range.split('/')[0] ?? '';
+  const kept = interfaces.flatMap(({ addresses }) => addresses.map(hostOf));
+  for (const { name, dhcp } of interfaces) {
+    const { addresses = [], given = [] } = state.interfaces.find((link) => link.name === name) ?? {};
+    for (const address of [...addresses, ...(dhcp ? [] : given)].map(hostOf)) {
+      const setting = kept.includes(address) ? null : settingWith(settings, address);
+      if (setting === null) continue;
+      throw new AdminRefusal(
+        'not-allowed',
+        `The setting ${setting} names ${address}, which this change takes away. Add the new address beside it first, change the setting, and then take the old address away.`,
+      );
+    }
+  }
+}
+
+export function networkPort(parts: RecordParts, keeper: NetworkKeeper | null): NetworkPort {
+  async function ask<T>(question: (of: NetworkKeeper) => Promise<T>): Promise<T> {
+    if (!keeper)
+      throw new AdminRefusal(
+        'not-allowed',
+        'The network can be changed only where Sealgate is installed from its Debian package.',
+      );
+    return question(keeper).catch((error: Error) => {
+      if (!(error instanceof IpcError)) throw error;
+      const away =
+        'The part that changes the network does not run. On the machine: systemctl enable --now sealgate-network';
+      throw new AdminRefusal('not-allowed', error.code === 'disconnected' ? away : error.message);
+    });
+  }
+  return {
+    async view() {
+      const state = await keeper?.state().catch(() => null);
+      if (state) return { state, readOnly: null, ...(await trialsOf(keeper)) };
+      return { state: await readNetwork('/'), readOnly: keeper ? 'not-running' : 'no-appliance', ...NONE };
+    },
+    async try({ change, seconds }, by) {
+      refuseLostListener(parts.settings, await ask((of) => of.state()), change);
+      const id = randomUUID();
+      await ask((of) => of.begin({ id, change, seconds }));
+      await recordAct(parts, { type: 'NetworkChangeTried', trial: id, change: JSON.stringify(change) }, by);
+      return { id };
+    },
+    async keep({ id }, by) {
+      const { trial } = await ask((of) => of.trials());
+      await ask((of) => of.keep({ id }));
+      await recordAct(parts, { type: 'NetworkChangeKept', trial: id }, by);
+      if (trial?.change.dns) for (const name of ASK_DNS) void supervisorClient(parts.layout).restart(name);
+    },
+    async undo({ id }, by) {
+      await ask((of) => of.undo({ id }));
+      await recordAct(parts, { type: 'NetworkChangeUndone', trial: id, cause: 'asked' }, by);
+    },
+  };
+}
+
+/** To be called now and then: records a change that has undone itself. The id of the trial makes it once. */
+export function undoneRecorder(parts: RecordParts, keeper: NetworkKeeper | null): () => Promise<void> {
+  let recorded = '';
+  return async () => {
+    const { last } = await trialsOf(keeper);
+    if (!last || last.id === recorded || last.end === 'kept' || last.end === 'asked') return;
+    const by = {
+      actor: 'system',
+      reason: last.problem || last.end,
+      requestId: `undone/${last.id}`,
+      atMs: last.atMs,
+    };
+    await recordAct(parts, { type: 'NetworkChangeUndone', trial: last.id, cause: last.end }, by);
+    recorded = last.id;
+  };
+}
+
+export const networkAlarms =
+  (keeper: NetworkKeeper | null): AlarmSource =>
+  async () => {
+    if ((await trialsOf(keeper)).trial === null) return [];
+    const sentence =
+      'a change of the network is being tried, and is undone unless you keep it: sealgate network keep';
+    return [
+      {
+        code: 'network-trial',
+        severity: 'amber',
+        facts: {},
+        sentence,
+        page: '/system/network',
+        of: 'gateway',
+      },
+    ];
+  };

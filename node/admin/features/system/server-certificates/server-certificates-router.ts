@@ -1,0 +1,72 @@
+/** Procedures about the certificates of this machine's own TLS servers: the pages, and STARTTLS. */
+import { z } from 'zod';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
+import { SERVERS, type ServerCertificatesPort } from './server-certificates-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly serverCertificates: ServerCertificatesPort;
+  }
+}
+
+const FILE_BASE64_MAX = 500_000; // A key with a long chain has some 20 KB.
+const FILES_MAX = 10; // Certificate, key, and each authority above in a file of its own.
+const NAMES_MAX = 20;
+
+const server = z.enum(SERVERS);
+const file = z.strictObject({ base64: z.base64().max(FILE_BASE64_MAX) });
+const hostName = line(253).toLowerCase().refine(isHostName, 'a host name, without a wildcard');
+
+export const serverCertificatesProcedures = router({
+  list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.serverCertificates.list(),
+  ),
+
+  upload: change({
+    access: 'system',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true, // Whoever has the server's key can read its traffic.
+  })
+    .input(
+      z.strictObject({
+        server,
+        files: z.array(file).min(1).max(FILES_MAX),
+        password: z.string().max(500).default(''),
+        otherName: z.boolean().default(false),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((ports) => ports.serverCertificates.upload)),
+
+  useOwnAuthority: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ server, reason }))
+    .mutation(forwardTo((ports) => ports.serverCertificates.useOwnAuthority)),
+
+  order: change({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(
+      z.strictObject({
+        server,
+        directory: z.url({ protocol: /^https$/, error: 'an address that begins with https://' }).max(500),
+        names: z.array(hostName).min(1).max(NAMES_MAX),
+        contact: z.email().max(254).nullable().default(null),
+        challengePort: z.number().int().min(1).max(65_535).default(80),
+        challengeAddress: z.union([z.ipv4(), z.ipv6()]).nullable().default(null),
+        trusted: file.nullable().default(null),
+        account: z
+          .strictObject({ id: line(200).min(1), key: line(500).min(1) })
+          .nullable()
+          .default(null),
+        agreesToTerms: z.literal(true, 'the authority demands that you agree to its terms'),
+        reason,
+      }),
+    )
+    .mutation(({ ctx, input: { reason: why, agreesToTerms: _, ...request } }) =>
+      ctx.ports.serverCertificates.order(request, actorOf(ctx, why)),
+    ),
+
+  stopOrdering: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ server, reason }))
+    .mutation(forwardTo((ports) => ports.serverCertificates.stopOrdering)),
+});

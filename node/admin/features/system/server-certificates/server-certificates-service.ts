@@ -1,0 +1,186 @@
+/** The certificates of this machine's TLS servers: where each comes from, and how it is replaced. */
+import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import { type RecordParts, recordAct } from '#node/admin/features/system/host/action-record.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { unavailable } from '#node/admin/server/api/service-deps.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { certificatePath, certificatesIn } from '#node/pki/tls/certificate-folder.ts';
+import { readPemFile } from '#node/platform/config/read-text-file.ts';
+import { keepStandingOrder, type StandingOrder, standingOrder } from './acme-order.ts';
+import {
+  fingerprintOf,
+  installCertificate,
+  installOwnAuthority,
+  usesKeptFile,
+} from './install-certificate.ts';
+import { orderInForce } from './renew-by-acme.ts';
+import {
+  type AcmeRequest,
+  SERVERS,
+  type ServerCertificatesPort,
+  type ServerName,
+  type ServerRow,
+  type ShownCertificate,
+} from './server-certificates-types.ts';
+import { identityIn } from './uploaded-files.ts';
+
+interface ServerParts extends RecordParts {
+  readonly keys: Pick<KeysPort, 'sealToken'>;
+  readonly nowMs: () => number;
+}
+
+/** The pages for partners have none: their browsers do not know our authority. */
+const OWN_FOLDERS = { web: 'webTls', publish: 'publishTls', receive: 'receiveTls' } as const;
+const hasOwnFolder = (server: ServerName): server is keyof typeof OWN_FOLDERS => server in OWN_FOLDERS;
+
+const namesOf = ({ subjectAltName = '' }: X509Certificate): string[] =>
+  [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([^,"]+)/g)].map(([, name = '']) => name);
+
+/** What cannot be read here, its server has told already. */
+function orNull<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch {
+    return null;
+  }
+}
+
+function shownIn(path: string): ShownCertificate {
+  const pem = Buffer.from(readPemFile(path));
+  const certificate = new X509Certificate(pem);
+  return {
+    names: namesOf(certificate),
+    issuer: certificate.issuer.replaceAll('\n', ', '),
+    notAfterMs: certificate.validToDate.getTime(),
+    sha256: fingerprintOf(certificate),
+    intermediates: Math.max(0, certificatesIn(pem).length - 1),
+  };
+}
+
+function rowOf(parts: ServerParts, server: ServerName): ServerRow {
+  const { settings, layout } = parts;
+  const file = settings[server]?.tlsCertificate;
+  const own =
+    hasOwnFolder(server) && settings[server]?.tls === 'own-ca'
+      ? certificatePath(layout[OWN_FOLDERS[server]])
+      : undefined;
+  const order = orderInForce(parts, server);
+  const kept = order?.hasIssued ? 'acme' : 'uploaded';
+  const ofFile = usesKeptFile(settings, layout, server) ? kept : 'files';
+  const path = file ?? own;
+  return {
+    server,
+    source: file ? ofFile : own ? 'own-ca' : 'none',
+    certificate: path ? orNull(() => shownIn(path)) : null,
+    mayUseOwnAuthority: hasOwnFolder(server),
+    acme: order && {
+      directory: order.directory,
+      names: order.names,
+      contact: order.contact,
+      challengePort: order.challengePort,
+      dueAtMs: order.dueAtMs,
+      isUnderWay: order.dueAtMs <= parts.nowMs(),
+      problem: order.problem,
+    },
+  };
+}
+
+/** A browser that has seen this server by HTTPS lets nobody past a wrong name (RFC 6797 §12.1). */
+function refuseOtherName(parts: ServerParts, server: ServerName, certificate: X509Certificate): void {
+  const before = rowOf(parts, server).certificate?.names ?? [];
+  const isOwnName = server === 'web' || server === 'receive';
+  const known = [...new Set([...before, ...(isOwnName ? [parts.settings.hostname] : [])])];
+  const names = namesOf(certificate);
+  const fits = (name: string): boolean =>
+    names.includes(name) ||
+    (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name, { subject: 'never' })) !==
+      undefined;
+  if (known.length === 0 || known.some(fits)) return;
+  throw new AdminRefusal(
+    'not-allowed',
+    `The certificate is for ${names.join(', ') || 'no host name'}, not for ${known.join(', ')}. If the server is to have another name, say so (--other-name).`,
+  );
+}
+
+async function orderOf(
+  { keys, layout, nowMs }: ServerParts,
+  request: AcmeRequest,
+  id: string,
+): Promise<StandingOrder> {
+  const { server, trusted, account, ...wish } = request;
+  const sealed = (secret: string): Promise<string> =>
+    keys
+      .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
+      .catch((error: Error) => {
+        throw unavailable(error);
+      });
+  const given = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
+  if (given?.length === 0)
+    throw new AdminRefusal('malformed', 'There is no certificate in the file of the trusted authority.');
+  // At the same authority the account stays, with what was said of it.
+  const before = standingOrder(layout, server);
+  const same = before?.directory === wish.directory ? before : null;
+  const newKey = (): object =>
+    generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
+  return {
+    ...wish,
+    id,
+    trust: given?.map(({ der }) => new X509Certificate(der).toString()).join('') ?? same?.trust ?? null,
+    key: same?.key ?? (await sealed(JSON.stringify(newKey()))),
+    user: account ? { name: account.id, password: await sealed(account.key) } : (same?.user ?? null),
+    dueAtMs: nowMs(),
+    hasIssued: false,
+    failures: 0,
+    problem: '',
+  };
+}
+
+export function serverCertificatesPort(parts: ServerParts): ServerCertificatesPort {
+  const { settings, layout, nowMs } = parts;
+  function refuseAbsent(server: ServerName): void {
+    if (!settings[server])
+      throw new AdminRefusal('unknown', `This gateway has no ${server}: add it to its settings first.`);
+  }
+  function keyInUse(server: ServerName): KeyObject | null {
+    const path = settings[server]?.tlsKey;
+    return path ? orNull(() => createPrivateKey(readPemFile(path))) : null;
+  }
+  return {
+    list: async () => ({
+      hostname: settings.hostname,
+      rows: SERVERS.filter((server) => settings[server]).map((server) => rowOf(parts, server)),
+    }),
+    async upload({ server, files, password, otherName }, by) {
+      refuseAbsent(server);
+      const octets = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
+      const identity = identityIn(octets, password, keyInUse(server), nowMs());
+      if (!otherName) refuseOtherName(parts, server, identity.certificate);
+      keepStandingOrder(layout, server, null);
+      return installCertificate(parts, { server, source: 'uploaded' }, identity, by);
+    },
+    async useOwnAuthority({ server }, by) {
+      refuseAbsent(server);
+      if (!hasOwnFolder(server))
+        throw new AdminRefusal(
+          'not-allowed',
+          'The browsers of partners do not know your own authority. Upload a certificate, or use ACME.',
+        );
+      const installed = await installOwnAuthority(parts, server, by);
+      keepStandingOrder(layout, server, null);
+      return installed;
+    },
+    async order(request, by) {
+      const { server, directory, names } = request;
+      refuseAbsent(server);
+      keepStandingOrder(layout, server, await orderOf(parts, request, by.requestId));
+      await recordAct(parts, { type: 'ServerCertificateOrdered', server, directory, names }, by);
+    },
+    async stopOrdering({ server }, by) {
+      if (standingOrder(layout, server) === null) return;
+      keepStandingOrder(layout, server, null);
+      await recordAct(parts, { type: 'ServerCertificateOrderEnded', server }, by);
+    },
+  };
+}

@@ -1,0 +1,104 @@
+/** Makes a draft of `sealgate.yaml` hold: recorded, written, taken up; and put back when the gateway does not come up with it. */
+import { createHash, randomUUID } from 'node:crypto';
+import { setTimeout as wait } from 'node:timers/promises';
+import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { type RestartReport, supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import {
+  canWriteSettings,
+  restorePreviousSettings,
+  type SettingsDraft,
+  settingsText,
+  writeSettings,
+} from '#node/platform/config/edit-settings.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { refusing } from './guarded-draft.ts';
+import { differenceOf, entriesOf, withoutPasswords } from './settings-entries.ts';
+import type { SettingsOutcome } from './settings-types.ts';
+
+const POLL_MS = 250;
+
+export const versionOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+export interface TakeUp {
+  /** `first` runs once nothing speaks against the draft, before it is written. One at a time. */
+  apply(draft: SettingsDraft, by: Actor, first?: () => Promise<void>): Promise<SettingsOutcome>;
+  isBusy(): boolean;
+}
+
+const problemIn = ({ failed }: RestartReport): string =>
+  withoutPasswords(failed.map(({ name, problem }) => `${name}: ${problem}`).join('\n'));
+
+export function takeUp(parts: PortParts): TakeUp {
+  const { settings, layout, ledger, log } = parts;
+  const supervisor = supervisorClient(layout);
+  const stream = settingsStream(settings.node);
+  let isBusy = true;
+
+  async function putBack(problem: string): Promise<SettingsOutcome> {
+    const at = Date.now();
+    const meta = { requestId: randomUUID(), actor: 'system', reason: 'the change did not work', atMs: at };
+    await execute(ledger, settingsDecider, stream, { type: 'PutBackSettings', problem, at }, meta).catch(
+      (error: Error) => log.error({ error: error.message }, 'not recorded that the settings were put back'),
+    );
+    return { kind: 'put-back', problem };
+  }
+
+  /** The end of a restart of this process is known only to the one that comes after it. */
+  async function followRestart(): Promise<void> {
+    let last = await supervisor.lastRestart();
+    for (; last?.webFollows; last = await supervisor.lastRestart()) await wait(POLL_MS, null, { ref: false });
+    if (!last?.undone) return;
+    // Other parts of the management ask for restarts, too: ours was undone if the file says again what it said before.
+    const change = foldStream(settingsDecider, await ledger.readStream(stream));
+    const now = new Map(entriesOf(settingsText(settings)).map(({ name, value }) => [name, value]));
+    const isUndone = change?.entries.every(({ name, before }) => now.get(name) === before);
+    if (isUndone && change?.problem === null) await putBack(problemIn(last));
+  }
+  const follow = (): void =>
+    void followRestart()
+      .catch((error: Error) => log.error({ error: error.message }, 'the end of a restart is not known'))
+      .finally(() => {
+        isBusy = false;
+      });
+  follow();
+
+  async function carryOut(draft: SettingsDraft, by: Actor): Promise<SettingsOutcome> {
+    const entries = differenceOf(draft);
+    if (entries.length === 0) return { kind: 'unchanged', problem: '' };
+    await perform(parts, settingsDecider, stream, { type: 'ChangeSettings', entries, at: by.atMs }, by);
+    try {
+      refusing(() => writeSettings(draft));
+    } catch (error) {
+      await putBack((error as Error).message);
+      throw error;
+    }
+    const answer = await supervisor.reload({ path: draft.file, text: draft.before });
+    if (answer.kind === 'units') return { kind: 'written', problem: answer.problem };
+    if (answer.kind === 'refused') {
+      refusing(() => restorePreviousSettings(settings));
+      return putBack(answer.problem);
+    }
+    if (answer.undone) return putBack(problemIn(answer));
+    return { kind: answer.webFollows ? 'restarting' : 'in-force', problem: '' };
+  }
+
+  return {
+    isBusy: () => isBusy,
+    async apply(draft, by, first = async () => {}) {
+      if (isBusy)
+        throw new AdminRefusal('not-allowed', 'Another change is being taken up. Wait for its end.');
+      if (differenceOf(draft).length > 0 && !canWriteSettings(settings))
+        throw new AdminRefusal('not-allowed', `The gateway may not write ${draft.file}. Change it by hand.`);
+      isBusy = true;
+      try {
+        await first();
+        return await carryOut(draft, by);
+      } finally {
+        follow();
+      }
+    },
+  };
+}

@@ -1,0 +1,48 @@
+/** Procedures about `sealgate.yaml` of the gateway that is asked. A change is one procedure for each of the two roles. */
+import { z } from 'zod';
+import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { Keeper, SettingsPort } from './settings-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly settings: SettingsPort;
+  }
+}
+
+const VALUE_CHARS_MAX = 100_000; // A thousand routes; before and after fit into one event.
+const ENTRIES_MAX = 50; // All that can be changed.
+
+const entries = z
+  .array(z.strictObject({ name: line(100), value: z.string().max(VALUE_CHARS_MAX).nullable() }))
+  .min(1)
+  .max(ENTRIES_MAX);
+
+const changeBy = (keeper: Keeper) =>
+  change({ access: keeper, scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ entries, version: line(64).optional(), reason }))
+    .mutation(({ ctx, input: { reason: why, ...wanted } }) =>
+      ctx.ports.settings.change({ keeper, ...wanted }, actorOf(ctx, why)),
+    );
+
+export const settingsProcedures = router({
+  state: read({
+    access: 'system',
+    roles: ['network-operator', 'system-operator'],
+    alsoIn: ['network'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.settings.state()),
+  preview: read({
+    access: 'system',
+    roles: ['network-operator', 'system-operator'],
+    alsoIn: ['network'],
+    scope: 'gateway',
+    past: false,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ entries }))
+    .mutation(({ ctx, input }) => ctx.ports.settings.preview(input.entries)),
+  changeNetwork: changeBy('network'),
+  changeSystem: changeBy('system'),
+});

@@ -1,0 +1,72 @@
+/** `sealgate.yaml` for the management. */
+import { isDeepStrictEqual } from 'node:util';
+import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
+import { canWriteSettings, draftSettings, settingsFileOf } from '#node/platform/config/edit-settings.ts';
+import { valueAt } from '#node/platform/config/load-settings.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { type TakeUp, versionOf } from './apply-settings.ts';
+import { guardedDraft } from './guarded-draft.ts';
+import { differenceOf, ENTRY_NAMES, entriesOf, KEEPERS, withoutPasswords } from './settings-entries.ts';
+import type { SettingsPort, SettingsState, WantedEntry } from './settings-types.ts';
+
+function changeOf({ name, value }: WantedEntry): EntryChange {
+  if (!ENTRY_NAMES.includes(name))
+    throw new AdminRefusal('unknown', `There is no entry ${name}. "sealgate config" lists them.`);
+  if (!KEEPERS.has(name))
+    throw new AdminRefusal('not-allowed', `${name} is changed on the machine only, in sealgate.yaml.`);
+  const yaml = readYaml(value ?? '', { keepsUnits: true });
+  if ('value' in yaml) return { path: name.split('.'), value: yaml.value ?? undefined };
+  const problems = yaml.problems.map(({ line, message }) => `${name}, line ${line}: ${message}`);
+  throw new AdminRefusal('malformed', problems.join('\n'));
+}
+
+function inFile(running: Settings): Pick<SettingsState, 'entries' | 'pending' | 'problem'> {
+  try {
+    const { before, settings } = draftSettings(running, []);
+    const at = (whole: Settings, name: string): unknown => valueAt(whole, name.split('.'));
+    const pending = ENTRY_NAMES.filter((name) => !isDeepStrictEqual(at(running, name), at(settings, name)));
+    return { entries: entriesOf(before), pending, problem: null };
+  } catch (error) {
+    if (!(error instanceof SettingsError)) throw error;
+    return { entries: [], pending: [], problem: withoutPasswords(error.message) };
+  }
+}
+
+export function settingsPort({ settings, ledger }: PortParts, taking: TakeUp): SettingsPort {
+  return {
+    async state() {
+      const isRestarting = taking.isBusy(); // Before the record, which is written before the end.
+      const stored = await ledger.readStream(settingsStream(settings.node)).catch((error: Error) => {
+        throw unavailable(error);
+      });
+      return {
+        node: settings.node,
+        file: settingsFileOf(settings),
+        isWritable: canWriteSettings(settings),
+        ...inFile(settings),
+        last: foldStream(settingsDecider, stored),
+        isRestarting,
+      };
+    },
+    async preview(entries) {
+      const draft = guardedDraft(settings, entries.map(changeOf));
+      return { difference: differenceOf(draft), version: versionOf(draft.before) };
+    },
+    async change({ keeper, entries, version }, by) {
+      const changes = entries.map(changeOf);
+      const other = entries.find(({ name }) => KEEPERS.get(name) !== keeper);
+      if (other)
+        throw new AdminRefusal('not-allowed', `${other.name} is the ${KEEPERS.get(other.name)} operator's.`);
+      const draft = guardedDraft(settings, changes);
+      if (version !== undefined && version !== versionOf(draft.before))
+        throw new AdminRefusal('conflict', 'Somebody else has changed the file meanwhile. Look at it again.');
+      return taking.apply(draft, by);
+    },
+  };
+}

@@ -1,0 +1,38 @@
+/** Procedures of the first run. It touches what five roles share, so it is the administrator's; so are tests, which dial servers. */
+import { z } from 'zod';
+import { answersSchema } from '#domain/admin/setup/first-run.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { SetupPort } from './setup-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly setup: SetupPort;
+  }
+}
+
+const address = line(320).regex(/^[\x21-\x7e]+$/, 'an address, without spaces and accents');
+const leaveTryOut = z.boolean().default(false);
+
+export const setupProcedures = router({
+  state: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.ports.setup.state(),
+  ),
+  answer: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ answers: answersSchema }))
+    .mutation(({ ctx, input }) => ctx.ports.setup.answer(input.answers, actorOf(ctx, 'first run'))),
+  decline: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({}))
+    .mutation(({ ctx }) => ctx.ports.setup.decline(actorOf(ctx, 'first run'))),
+  check: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ answers: answersSchema, partner: address.optional() }))
+    .mutation(({ ctx, input }) => ctx.ports.setup.check(input)),
+  plan: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ leaveTryOut }))
+    .query(({ ctx, input }) => ctx.ports.setup.plan(input)),
+  carryOut: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(z.strictObject({ leaveTryOut, reason }))
+    .mutation(forwardTo((ports) => ports.setup.apply)),
+  sendTestMail: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ sender: address, recipient: address }))
+    .mutation(({ ctx, input }) => ctx.ports.setup.sendTestMail(input)),
+});

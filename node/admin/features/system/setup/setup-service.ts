@@ -1,0 +1,119 @@
+/** The first run for the management. Domains and rules are changed through their own ports, so that their checks hold. */
+import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { PolicyPort } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { TakeUp } from '#node/admin/features/system/settings/apply-settings.ts';
+import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import type { PeoplePort } from '#node/admin/features/users/users/users-types.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { metaOf, type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
+import { TRY_OUT_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
+import { replaceRoot } from '#node/pki/ca/replace-root.ts';
+import { isRange } from '#node/platform/config/written-settings.ts';
+import { type CheckParts, checkAnswers } from './check-answers.ts';
+import { insideDoor, serverLines } from './mail-server-config.ts';
+import { serverName } from './probe-server.ts';
+import { bookOf, domainsOf, EXAMPLE, type Planned, planned, presentAuthority } from './setup-plan.ts';
+import type { SetupPort } from './setup-types.ts';
+import { sendTestMail } from './test-message.ts';
+
+interface SetupParts extends PortParts, CheckParts {
+  readonly taking: TakeUp;
+  readonly people: Pick<PeoplePort, 'addDomain' | 'removeDomain'>;
+  readonly policy: Pick<PolicyPort, 'state' | 'saveDraft' | 'publish'>;
+}
+
+/** As they are kept; what would be refused at the end is refused at its question. */
+function checked(answers: Answers): Answers {
+  const { hostname, domains, mailServer, authority, rules } = answers;
+  if (hostname && !(isHostName(hostname) && hostname.includes('.')))
+    throw new AdminRefusal('malformed', 'Write the full name, as gateway.example.org.');
+  const wrong = mailServer && 'peers' in mailServer ? mailServer.peers.find((p) => !isRange(p)) : undefined;
+  if (wrong !== undefined)
+    throw new AdminRefusal('malformed', `${wrong} is no IP address and no range as 192.0.2.0/24.`);
+  if (authority?.kind === 'own' && !URL.canParse(authority.crlUrl))
+    throw new AdminRefusal('malformed', `${authority.crlUrl} is no address.`);
+  if (rules) bookOf(rules);
+  return { ...answers, ...(domains && { domains: [...new Set(domains.map(domainOf))] }) };
+}
+
+/** Each command of one request records its own events. */
+const again = (by: Actor): Actor => ({ ...by, requestId: randomUUID(), atMs: Date.now() });
+
+async function publish({ policy }: SetupParts, book: RuleBook, by: Actor): Promise<void> {
+  const { draft, version } = await policy.state();
+  if (draft === null) await policy.saveDraft({ book, version }, again(by));
+  else if (!isDeepStrictEqual(draft.book, book))
+    throw new AdminRefusal('not-allowed', 'There is a draft of the rules. Publish or discard it first.');
+  await policy.publish({ version: draft === null ? version + 1 : version }, again(by));
+}
+
+/** Before the settings: no mail leaves by rules or with certificates that were about to be replaced. */
+async function changeLog(parts: SetupParts, { plan, draft, book }: Planned, by: Actor): Promise<void> {
+  if (book) await publish(parts, book, by);
+  if (plan.authority !== null) {
+    const issued = [...parts.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
+    const fingerprints = issued.map(({ facts }) => facts.sha256);
+    await replaceRoot(parts, caSettingsOf(draft.settings), fingerprints, metaOf(again(by))).catch(
+      (error: Error) => {
+        throw unavailable(error);
+      },
+    );
+    await seen(parts);
+  }
+  for (const domain of plan.addedDomains) await parts.people.addDomain({ domain }, again(by));
+  for (const domain of plan.removedDomains) await parts.people.removeDomain({ domain }, again(by));
+}
+
+export function setupPort(parts: SetupParts): SetupPort {
+  const { settings, ledger } = parts;
+  const stream = firstRunStream(settings.node);
+  const run = async () =>
+    foldStream(
+      firstRunDecider,
+      await ledger.readStream(stream).catch((error: Error) => {
+        throw unavailable(error);
+      }),
+    );
+  return {
+    async state() {
+      const { answers, isDeclined } = await run();
+      const { tryOut, hostname } = settings;
+      const domains = domainsOf(parts);
+      const isUntouched = hostname === EXAMPLE.hostname && domains.every((d) => d === TRY_OUT_DOMAIN);
+      const { name, mayBeNamed } = await presentAuthority(parts);
+      const door = tryOut ? null : insideDoor(settings);
+      return {
+        ...{ answers, tryOut, hostname, domains, authority: { name, mayBeNamed } },
+        isOffered: tryOut && !isDeclined && (isUntouched || Object.keys(answers).length > 0),
+        lines: door && serverLines(answers, door),
+        inside: door && serverName(door),
+      };
+    },
+    async answer(given, by) {
+      const command = { type: 'AnswerFirstRun', answers: checked(given), at: by.atMs } as const;
+      await perform(parts, firstRunDecider, stream, command, by);
+    },
+    async decline(by) {
+      await perform(parts, firstRunDecider, stream, { type: 'DeclineFirstRun', at: by.atMs }, by);
+    },
+    async check({ answers, partner }) {
+      const asked = checked(answers);
+      const all = { ...(await run()).answers, ...asked };
+      return checkAnswers(parts, { asked, all, partner: partner ? addressOf(partner) : null });
+    },
+    plan: async ({ leaveTryOut }) => (await planned(parts, (await run()).answers, leaveTryOut)).plan,
+    async apply({ leaveTryOut }, by) {
+      const all = await planned(parts, (await run()).answers, leaveTryOut);
+      const bad = all.plan.findings.find(({ tone }) => tone === 'bad');
+      if (bad) throw new AdminRefusal('not-allowed', bad.text);
+      return parts.taking.apply(all.draft, by, () => changeLog(parts, all, by));
+    },
+    sendTestMail: (request) => sendTestMail(parts, request),
+  };
+}

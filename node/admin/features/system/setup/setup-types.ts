@@ -1,0 +1,57 @@
+/** The first run: answers that are kept, tests of them, what they would change, and a test mail. */
+
+import type { Answers } from '#domain/admin/setup/first-run.ts';
+import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
+import type { ReadyBook } from '#domain/policy/ready-books.ts';
+import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { Finding } from './findings.ts';
+
+export interface SetupState {
+  readonly answers: Answers;
+  /** A try-out that nobody has set up by other means, or declined it for. */
+  readonly isOffered: boolean;
+  readonly tryOut: boolean;
+  /** What the gateway runs with. */
+  readonly hostname: string;
+  readonly domains: readonly string[];
+  /** `mayBeNamed`: the try-out's, which a new one can still replace. */
+  readonly authority: { readonly name: string; readonly mayBeNamed: boolean };
+  /** What makes the own mail server send to the gateway; null: in a try-out, and where it is no Postfix or Exchange. */
+  readonly lines: string | null;
+  /** Where the own mail server sends to, as `host:port`. */
+  readonly inside: string | null;
+}
+
+export interface SetupPlan {
+  readonly leavesTryOut: boolean;
+  readonly settings: readonly ChangedEntry[];
+  readonly addedDomains: readonly string[];
+  /** That of the try-out. */
+  readonly removedDomains: readonly string[];
+  /** Name of the authority that replaces the present one. */
+  readonly authority: string | null;
+  /** Replaces the rules in force. */
+  readonly book: ReadyBook | null;
+  /** What is missing, or will not work. */
+  readonly findings: readonly Finding[];
+}
+
+export interface SetupPort {
+  state(): Promise<SetupState>;
+  answer(answers: Answers, by: Actor): Promise<void>;
+  decline(by: Actor): Promise<void>;
+  /** Asks DNS and the servers that `answers` name; no mail is sent. `partner`: an address outside, for the next hop. */
+  check(request: { answers: Answers; partner?: string | undefined }): Promise<readonly Finding[]>;
+  plan(request: { leaveTryOut: boolean }): Promise<SetupPlan>;
+  /** Does what `plan` tells, the settings last. After a failure it may be called again, and does the rest. */
+  apply(request: { leaveTryOut: boolean }, by: Actor): Promise<SettingsOutcome>;
+  /** Hands it to the mail server of the sender's domain; in a try-out, to the gateway itself. */
+  sendTestMail(request: { sender: string; recipient: string }): Promise<SentTestMail>;
+}
+
+export interface SentTestMail {
+  /** For the search in mails: this mail, or one that the operator writes instead, is no older. */
+  readonly sinceMs: number;
+  readonly finding: Finding;
+}

@@ -1,0 +1,60 @@
+/**
+ * Records many changes in streams of their own, a hundred events at a time.
+ *
+ * Each pack expects the head of the log that it was decided at, since a mail or an operator may change the same streams meanwhile.
+ */
+import { BATCH_EVENTS_MAX, type Draft } from '#consensus/event-log.ts';
+import { type PortParts, seen } from '#node/admin/server/api/service-deps.ts';
+import { appendSurely, type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
+
+const ATTEMPTS_MAX = 100; // Of one pack: each mail that needs a new key moves the head.
+
+export type PackParts = Pick<PortParts, 'ledger' | 'feed' | 'models'>;
+
+/** Decides by the read models as they are then; `first`: the number of its first event in the pack. */
+type DraftsOf<T> = (change: T, meta: CommandMeta, first: number) => Draft[];
+
+/** Resolves when the read models show all of it. */
+export async function recordInPacks<T>(
+  parts: PackParts,
+  changes: readonly T[],
+  meta: CommandMeta,
+  draftsOf: DraftsOf<T>,
+): Promise<void> {
+  for (let from = 0; from < changes.length; ) {
+    const requestId = `${meta.requestId}|${from}`;
+    from += await recordPack(parts, draftsOf, changes, from, { ...meta, requestId });
+  }
+  await seen(parts);
+}
+
+/** Gives how many changes went into it. */
+async function recordPack<T>(
+  parts: PackParts,
+  draftsOf: DraftsOf<T>,
+  changes: readonly T[],
+  from: number,
+  meta: CommandMeta,
+): Promise<number> {
+  for (let attempt = 1; ; attempt++) {
+    await seen(parts);
+    const head = parts.models.position;
+    const drafts: Draft[] = [];
+    const touched = new Set<string>();
+    let taken = 0;
+    for (; from + taken < changes.length; taken++) {
+      const own = draftsOf(changes[from + taken]!, meta, drafts.length);
+      if (taken > 0 && drafts.length + own.length > BATCH_EVENTS_MAX) break;
+      if (own.some(({ stream }) => touched.has(stream))) break; // It was decided on what was before.
+      for (const { stream } of own) touched.add(stream);
+      drafts.push(...own);
+    }
+    if (drafts.length === 0) return taken;
+    try {
+      await appendSurely(parts.ledger, drafts, { head });
+      return taken;
+    } catch (error) {
+      if (errorCode(error) !== 'version-conflict' || attempt >= ATTEMPTS_MAX) throw error;
+    }
+  }
+}

@@ -1,0 +1,151 @@
+/** Procedures about the directory of people: imported lists, what they say of somebody, and the number of seats. */
+import { gzipSync } from 'node:zlib';
+import { z } from 'zod';
+import { followedServersSchema } from '#domain/users/directories.ts';
+import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { DirectoryPort } from './directory-types.ts';
+import { ENCODINGS } from './file-text.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly directory: DirectoryPort;
+  }
+}
+
+const FILE_BASE64_MAX = 14 * 1024 * 1024; // Packed, some 200 MB of text.
+const VALUES_MAX = 500; // Offered while somebody types.
+
+const listName = line(60).regex(/^[^/]*$/, 'a name without a slash');
+
+const file = z.strictObject({
+  /** The file, or packed by gzip. */
+  base64: z.base64().min(1).max(FILE_BASE64_MAX, 'the file is too large'),
+  list: listName.default(''),
+  isPartial: z.boolean().default(false),
+  encoding: z.enum(ENCODINGS).nullable().default(null),
+  columns: z.array(line(200)).max(100).default([]),
+});
+
+const directoryServer = z.strictObject({
+  server: line(500).regex(/^ldaps?:\/\/[^\s/?#@]+\/?$/, 'ldaps:// and the name of the server'),
+  startTls: z.boolean().default(false),
+  authority: z.string().max(100_000).nullable().default(null),
+  user: z
+    .strictObject({ dn: line(500).min(1), password: z.string().max(1000) })
+    .nullable()
+    .default(null),
+  base: line(500).default(''),
+  filter: line(1000).default(''),
+});
+
+const certificatesOf = directoryServer.extend({ alsoSmime: z.boolean().default(false) });
+
+const requestOf = ({ base64, ...rest }: z.infer<typeof file>) => ({
+  ...rest,
+  bytes: Buffer.from(base64, 'base64'),
+});
+
+export const directoryProcedures = router({
+  lists: read({
+    access: 'people',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.directory.lists()),
+
+  /** What can be asked about, for who writes rules. */
+  names: read({
+    access: 'people',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'organisation',
+    past: true,
+    discloses: 'nothing',
+  }).query(async ({ ctx }) => {
+    const { groups, attributes } = await ctx.ports.directory.names();
+    return {
+      groups,
+      attributes: Object.entries(attributes).map(([name, values]) => {
+        return { name, values: values.toSorted().slice(0, VALUES_MAX) };
+      }),
+    };
+  }),
+
+  about: read({
+    access: 'people',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ address: line(320) }))
+    .query(({ ctx, input }) => ctx.ports.directory.about(input)),
+
+  person: read({
+    access: 'people',
+    roles: ['user-operator', 'policy-operator'],
+    alsoIn: ['rules'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ address: line(320) }))
+    .query(({ ctx, input }) => ctx.ports.directory.person(input)),
+
+  /** Changes nothing here; a sign-in at the directory is not kept. Packed by gzip, as `preview` and `import` take it. */
+  read: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      directoryServer.extend({
+        what: z.enum(['people', 'groups']).default('people'),
+        columns: z.array(line(100)).max(100).default([]),
+        follow: followedServersSchema,
+      }),
+    )
+    .mutation(async ({ ctx, input }) => {
+      const { file, notAsked } = await ctx.ports.directory.read(input);
+      return { base64: gzipSync(file).toString('base64'), notAsked };
+    }),
+
+  /** Changes nothing. */
+  preview: read({ access: 'people', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(file)
+    .mutation(({ ctx, input }) => ctx.ports.directory.preview(requestOf(input))),
+
+  import: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
+    .input(file.extend({ confirmed: z.boolean().default(false), reason }))
+    .mutation(({ ctx, input: { reason: why, confirmed, ...given } }) =>
+      ctx.ports.directory.import({ ...requestOf(given), confirmed }, actorOf(ctx, why)),
+    ),
+
+  remove: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ list: listName.min(1), reason }))
+    .mutation(forwardTo((ports) => ports.directory.remove)),
+
+  /** Changes nothing. */
+  certificates: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
+    .input(certificatesOf)
+    .mutation(({ ctx, input }) => ctx.ports.directory.certificates(input)),
+
+  writeCertificates: change({
+    access: 'people',
+    scope: 'gateway',
+    discloses: { recordedAs: 'DirectoryCertificatesWritten' },
+  })
+    .input(certificatesOf.extend({ reason }))
+    .mutation(forwardTo((ports) => ports.directory.writeCertificates)),
+
+  seats: read({
+    access: 'people',
+    roles: ['user-operator', 'system-operator'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.directory.seats()),
+
+  limitSeats: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ limit: z.number().int().min(1).nullable(), reason }))
+    .mutation(forwardTo((ports) => ports.directory.limitSeats)),
+});

@@ -1,0 +1,80 @@
+/** A table whose columns are known: or refused with what is missing. */
+
+import { isTypeName } from '#domain/users/cell-values.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { TableRow } from '#node/admin/server/api/read-table.ts';
+import { type ColumnJob, jobOf, plainTitle } from './column-headers.ts';
+
+export interface LineProblem {
+  /** Counts from 1. */
+  readonly line: number;
+  readonly message: string;
+}
+
+interface Column {
+  readonly title: string;
+  readonly job: ColumnJob;
+  readonly place: number;
+}
+
+export interface Row {
+  readonly line: number;
+  /** The cells of these columns that are not empty. */
+  cells(...jobs: readonly ColumnJob[]): readonly { readonly title: string; readonly text: string }[];
+}
+
+export interface ListedTable {
+  readonly columns: readonly Column[];
+  readonly rows: readonly Row[];
+  readonly problems: readonly LineProblem[];
+}
+
+const TITLES_WITHIN = 30; // Lines above the titles: the name of the list, its date.
+
+/** `wanted`: titles of columns that are taken besides the usual ones. */
+export function listedTable(given: readonly TableRow[], wanted: readonly string[]): ListedTable {
+  // Windows PowerShell writes the type of its objects first.
+  const rows = given.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));
+  const also = new Set(wanted.map(plainTitle));
+  const columnsOf = (cells: readonly string[]): Column[] =>
+    cells.map((title, place) => ({ title: title.trim(), job: jobOf(title, also), place }));
+  const at = rows.slice(0, TITLES_WITHIN).findIndex(({ cells }) => isTitles(columnsOf(cells)));
+  if (at < 0)
+    throw new AdminRefusal(
+      'malformed',
+      'No column has a title such as Mail or E-mail address, or for a list of groups: Group and Member.',
+    );
+  const columns = columnsOf(rows[at]!.cells);
+  const problems: LineProblem[] = [];
+  const found = rows.slice(at + 1).flatMap(({ line, cells }): Row[] => {
+    if (cells.every((cell) => cell.trim() === '')) return [];
+    if (cells.slice(columns.length).some((cell) => cell.trim() !== '')) {
+      problems.push({
+        line,
+        message: 'has more cells than there are titles; a text with a separator needs quotes',
+      });
+      return [];
+    }
+    for (const { title, place, job } of columns) {
+      if (job !== 'other' && isTypeName(cells[place] ?? '')) throw typeName(line, title, cells[place]!);
+    }
+    return [{ line, cells: (...jobs) => cellsOf(columns, cells, jobs) }];
+  });
+  return { columns, rows: found, problems };
+}
+
+const isTitles = (columns: readonly Column[]): boolean =>
+  columns.some(({ job }) => ['address', 'other-address', 'login', 'members'].includes(job));
+
+const cellsOf = (columns: readonly Column[], cells: readonly string[], jobs: readonly ColumnJob[]) =>
+  columns.flatMap(({ title, place, job }) => {
+    const text = cells[place]?.trim() ?? '';
+    return text !== '' && jobs.includes(job) ? [{ title, text }] : [];
+  });
+
+const typeName = (line: number, title: string, cell: string): AdminRefusal =>
+  new AdminRefusal(
+    'malformed',
+    `line ${line}: the column ${title} has ${cell} instead of its values. Join them in PowerShell: ` +
+      `Select-Object mail, department, @{n='${title}'; e={$_.${title} -join ';'}}`,
+  );

@@ -1,0 +1,88 @@
+/** A list of people: one line each, or one for each of their groups. */
+import { attributeName } from '#domain/users/attribute-names.ts';
+import { addressesIn, oneLine, valuesIn } from '#domain/users/cell-values.ts';
+import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import { accountKey, distinguishedKey, isAddress, shownKey } from '#domain/users/other-names.ts';
+import { isPlaceTitle, plainTitle } from './column-headers.ts';
+import { groupNames } from './group-names.ts';
+import type { LineProblem, ListedTable, Row } from './parse-table.ts';
+
+export interface ReadEntries {
+  readonly entries: readonly ListEntry[];
+  readonly problems: readonly LineProblem[];
+  /** Lines about somebody without a mail address, as accounts of programs. */
+  readonly withoutAddress: number;
+}
+
+interface Growing {
+  readonly name: string;
+  readonly also: Set<string>;
+  readonly attributes: Map<string, Set<string>>;
+  readonly groups: Map<string, string>;
+}
+
+export function readPeople({ rows }: ListedTable): ReadEntries {
+  const found = new Map<string, Growing>();
+  const problems: LineProblem[] = [];
+  const groups = groupNames();
+  let withoutAddress = 0;
+  for (const row of rows) {
+    const { addresses, wrong } = addressesOf(row);
+    for (const text of wrong) problems.push({ line: row.line, message: `${text} is not a mail address` });
+    const [name, ...others] = addresses;
+    if (name === undefined) {
+      if (wrong.length === 0) withoutAddress += 1;
+      continue;
+    }
+    const person = found.get(name) ?? { name, also: new Set(), attributes: new Map(), groups: new Map() };
+    found.set(name, person);
+    for (const other of others) if (other !== name) person.also.add(other);
+    for (const other of otherNamesOf(row)) person.also.add(other);
+    for (const { title, text } of row.cells('attribute')) {
+      const attribute = attributeName(title);
+      const values = person.attributes.get(attribute) ?? new Set();
+      for (const value of valuesIn(text)) values.add(value);
+      if (values.size > 0) person.attributes.set(attribute, values);
+    }
+    for (const { text } of row.cells('member-of', 'group'))
+      for (const group of groups.in(text, row.line)) person.groups.set(entryKey(group), group);
+  }
+  const entries = [...found.values()].map(({ name, also, attributes, groups: own }) => ({
+    name,
+    also: [...also],
+    attributes: Object.fromEntries([...attributes].map(([attribute, values]) => [attribute, [...values]])),
+    groups: [...own.values()],
+  }));
+  return { entries, problems: [...problems, ...groups.problems], withoutAddress };
+}
+
+/** By which lists of groups may call the person. None may pass for a mail address. */
+function otherNamesOf(row: Row): string[] {
+  const accounts = row.cells('attribute').filter(({ title }) => plainTitle(title) === 'uid');
+  return [...row.cells('known-as'), ...accounts].flatMap(({ title, text }) =>
+    text
+      .split('\n')
+      .map(oneLine)
+      .flatMap((name) => (name === '' ? [] : keysOf(title, name))),
+  );
+}
+
+/** The column says what kind of name it is, never the text. */
+function keysOf(title: string, name: string): string[] {
+  // Seats find their account by the name as the server spells it.
+  if (isPlaceTitle(title)) return [...(isAddress(name) ? [] : [entryKey(name)]), distinguishedKey(name)];
+  const kind = plainTitle(title);
+  if (kind === 'uid') return valuesIn(name).map(accountKey);
+  if (kind === 'objectsid') return /^S-[\d-]+$/i.test(name) ? [entryKey(name)] : [];
+  if (kind === 'samaccountname') return /[@=:]|^S-1-/i.test(name) ? [] : [entryKey(name)];
+  return name.includes('@') ? [] : [shownKey(name)];
+}
+
+/** The name to sign in with is one only where nothing else is: it may look like an address, and be none. */
+function addressesOf(row: Row): ReturnType<typeof addressesIn> {
+  const found = row.cells('address', 'other-address').map(({ text }) => addressesIn(text));
+  const addresses = [...new Set(found.flatMap((one) => one.addresses))];
+  const wrong = [...new Set(found.flatMap((one) => one.wrong))];
+  if (addresses.length > 0 || wrong.length > 0) return { addresses, wrong };
+  return { addresses: row.cells('login').flatMap(({ text }) => addressesIn(text).addresses), wrong: [] };
+}

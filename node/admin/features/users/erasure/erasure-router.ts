@@ -1,0 +1,44 @@
+/** Procedures about the erasure of a person's or partner's data. */
+import { z } from 'zod';
+import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import type { ErasurePort } from './erasure-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly erasure: ErasurePort;
+  }
+}
+
+const address = line(320).min(3);
+const position = z.string().regex(/^[1-9]\d{0,18}$/);
+
+export const erasureProcedures = router({
+  preview: read({ access: 'erasure', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ address }))
+    .query(({ ctx, input }) => ctx.ports.erasure.preview(input)),
+
+  erase: change({
+    access: 'erasure',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    approval: 'erase-person',
+  })
+    .input(
+      z.strictObject({ address, confirm: line(320), despiteWaiting: z.boolean().default(false), reason }),
+    )
+    .mutation(forwardTo((ports) => ports.erasure.erase)),
+
+  list: read({ access: 'erasure', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.ports.erasure.list(),
+  ),
+
+  proof: read({ access: 'erasure', scope: 'gateway', past: false, discloses: dataExport('address') })
+    .input(z.strictObject({ address, position: position.nullable().default(null) }))
+    .query(async ({ ctx, input }) => ({
+      fileName: 'erasure.txt',
+      mediaType: 'text/plain',
+      base64: Buffer.from(await ctx.ports.erasure.proof(input)).toString('base64'),
+    })),
+});

@@ -1,0 +1,136 @@
+/** Erasure for the management: what has to be true before it begins, its proof, and the end of one that broke off. */
+import { randomUUID } from 'node:crypto';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { countsOf, type Erasable, isWorthErasing } from '#domain/users/erasure/erasure.ts';
+import type { Consequence } from '#domain/users/erasure/statement.ts';
+import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
+import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { heldQuestionSchema, queuedQuestionSchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import type { QueuePort } from '#node/admin/features/mail/queue/queue-types.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import type { ErasureRecord } from '#projections/erasures.ts';
+import { carryOut, type ErasingParts } from './erase.ts';
+import type { ErasurePort, ErasurePreview, ErasureRow } from './erasure-types.ts';
+import { findHeld } from './find-personal-data.ts';
+
+const BROKEN_OFF_MS = 60_000; // Until then the gateway that began it is thought to be at work.
+
+interface ErasureParts extends ErasingParts {
+  readonly queue: Pick<QueuePort, 'heldEverywhere' | 'queuedEverywhere'>;
+}
+
+const fail = (error: Error): never => {
+  throw unavailable(error);
+};
+
+export function erasurePort(parts: ErasureParts): ErasurePort {
+  const { erasures } = parts.models;
+  return {
+    preview: ({ address }) => previewOf(parts, address).catch(fail),
+    async erase(request, by) {
+      const { address, isPossible, waiting, remains } = await previewOf(parts, request.address).catch(fail);
+      if (addressKey(request.confirm) !== address)
+        throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
+      if (!isPossible)
+        throw new AdminRefusal('unknown', 'Nothing that can be erased is held about this address.');
+      if (!request.despiteWaiting) refuseWaiting(waiting);
+      const known = remains.filter(({ kind }) => kind === 'waiting-mail');
+      await withConsent(parts, { act: 'erase-person', about: { address } }, by, () =>
+        carryOut(parts, address, known, by).catch(fail),
+      );
+      return rowOf(erasures.lastOf(address)!);
+    },
+    list: async () =>
+      erasures
+        .all()
+        .sort((a, b) => Number(b.position - a.position))
+        .map(rowOf),
+    async proof({ address: typed, position }) {
+      const address = addressKey(addressOf(typed));
+      const ended = erasures.all().filter((one) => one.address === address && one.underWay === null);
+      const found = ended.findLast((one) => position === null || String(one.position) === position);
+      if (!found) throw new AdminRefusal('unknown', 'No erasure of this address has ended.');
+      return erasureProof(parts.ledger, found.position).catch(fail);
+    },
+  };
+}
+
+const rowOf = ({ underWay, position, ...row }: ErasureRecord): ErasureRow => ({
+  ...row,
+  position: underWay ? null : String(position),
+});
+
+async function previewOf(parts: ErasureParts, typed: string): Promise<ErasurePreview> {
+  const address = addressKey(addressOf(typed));
+  if (domainOfKeys(address) !== null)
+    throw new AdminRefusal(
+      'not-allowed',
+      'This address holds the keys of a whole mail domain. It is no person.',
+    );
+  await seen(parts);
+  const [{ goes, remains }, waiting] = await Promise.all([
+    findHeld(parts, address),
+    waitingOf(parts, address),
+  ]);
+  const { directory } = parts.models;
+  const { present, former } = directory.addressesOfAccount(address);
+  const others = new Set([...directory.addressesOf(address), ...present, ...former].map(addressKey));
+  others.delete(address);
+  const mayWait = waiting.mails + waiting.silent.length > 0;
+  return {
+    ...{ address, waiting, goes: countsOf(goes), follows: consequencesOf(goes), otherAddresses: [...others] },
+    isPossible: isWorthErasing({ goes, remains }) || Boolean(parts.models.erasures.lastOf(address)?.underWay),
+    remains: mayWait ? [...remains, { kind: 'waiting-mail', count: waiting.mails, names: [] }] : remains,
+  };
+}
+
+function consequencesOf(goes: Erasable): Consequence[] {
+  const follows: [Consequence, unknown][] = [
+    ['old-mail', goes['private-key']],
+    ['no-seat', goes.seat],
+    ['no-key', goes.certificate ?? goes['openpgp-key'] ?? goes.assignment],
+    ['old-letters', goes['pdf-password'] ?? goes.mailbox],
+  ];
+  return follows.flatMap(([consequence, cause]) => (cause ? [consequence] : []));
+}
+
+async function waitingOf({ queue }: ErasureParts, address: string): Promise<ErasurePreview['waiting']> {
+  const lists = await Promise.all([
+    queue.heldEverywhere(heldQuestionSchema.parse({ search: address })),
+    queue.queuedEverywhere(queuedQuestionSchema.parse({ search: address })),
+  ]);
+  const isTheirs = ({ sender, recipients }: { sender: string; recipients: readonly string[] }): boolean =>
+    [sender, ...recipients].map(addressKey).includes(address);
+  // The queue lists some quarantined messages too.
+  const heldIds = new Set(lists[0].rows.map(({ holdId }) => holdId));
+  let mails = -lists[1].rows.filter(
+    (row) => isTheirs(row) && (heldIds.has(row.queueId) || (row.isUnprocessed && row.nextAttemptMs === null)),
+  ).length;
+  // The search also finds longer addresses. What it did not list is counted.
+  for (const { rows, total } of lists) mails += total - rows.filter((row) => !isTheirs(row)).length;
+  return { mails, silent: [...new Set(lists.flatMap(({ silent }) => silent))] };
+}
+
+function refuseWaiting({ mails, silent }: ErasurePreview['waiting']): void {
+  if (mails === 0 && silent.length === 0) return;
+  const what =
+    mails > 0
+      ? `Mail from or to this address waits (${mails})`
+      : `Mail may wait on ${silent.join(', ')}, which gives no answer`;
+  throw new AdminRefusal(
+    'not-allowed',
+    `${what}. After the erasure it may be unreadable. Let it go first, or confirm that too (--despite-waiting).`,
+  );
+}
+
+/** Finishes erasures that broke off, in the name of who began them. */
+export async function finishErasures(parts: ErasingParts, leads: () => Promise<boolean>): Promise<void> {
+  for (const { address, actor, reason, underWay } of parts.models.erasures.all()) {
+    if (!underWay || parts.nowMs() - underWay.at < BROKEN_OFF_MS) continue;
+    if (!(await parts.ledger.status()).writable || !(await leads())) return;
+    await carryOut(parts, address, null, { actor, reason, requestId: randomUUID(), atMs: parts.nowMs() });
+  }
+}

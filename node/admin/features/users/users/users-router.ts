@@ -1,0 +1,81 @@
+/** Procedures about our people and the mail domains that are ours. */
+
+import { z } from 'zod';
+import { RECIPIENT_CHECKS } from '#domain/users/mail-domain.ts';
+import { pageInput } from '#node/admin/server/api/page-input.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  organisationName,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import type { PeoplePort } from './users-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly people: PeoplePort;
+  }
+}
+
+const ADDRESS_CHARS_MAX = 320;
+const LIST_BASE64_MAX = 14 * 1024 * 1024; // 10 MB: an LDIF with photos is cut by its exporter.
+const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
+const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'a mail domain');
+
+export const peopleProcedures = router({
+  list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        ...pageInput('address', 'name', 'sinceMs'),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.ports.people.list(input)),
+
+  enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ address, name: line(200), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.people.enroll)),
+
+  enrollList: change({ access: 'people', scope: 'organisation', discloses: 'nothing', storesResponse: true })
+    .input(z.strictObject({ base64: z.base64().max(LIST_BASE64_MAX), reason: optionalReason }))
+    .mutation(({ ctx, input }) =>
+      ctx.ports.people.enrollList({ bytes: Buffer.from(input.base64, 'base64') }, actorOf(ctx, input.reason)),
+    ),
+
+  withdraw: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ address, reason }))
+    .mutation(forwardTo((ports) => ports.people.withdraw)),
+
+  domains: read({
+    access: 'mail-flow',
+    roles: ['user-operator', 'network-operator'],
+    alsoIn: ['people', 'erasure'],
+    scope: 'organisation',
+    past: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.ports.people.domains()),
+
+  addDomain: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, organisation: organisationName.optional(), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.people.addDomain)),
+
+  setDomainLanguage: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ domain, language: z.enum(['en', 'de', 'nl', 'fr']), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.people.setDomainLanguage)),
+
+  setRecipientCheck: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ domain, check: z.enum(RECIPIENT_CHECKS), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.people.setRecipientCheck)),
+
+  setPublished: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
+    .input(z.strictObject({ domain, published: z.boolean(), reason: optionalReason }))
+    .mutation(forwardTo((ports) => ports.people.setPublished)),
+
+  removeDomain: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain, reason }))
+    .mutation(forwardTo((ports) => ports.people.removeDomain)),
+});

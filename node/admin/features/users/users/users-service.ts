@@ -1,0 +1,106 @@
+/** People and mail domains of the management, from the read models; changes by their deciders. */
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import { personDecider, personStream } from '#domain/users/person.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
+import { matches, type PortParts, page, perform } from '#node/admin/server/api/service-deps.ts';
+import { enrollList } from './enroll-list.ts';
+import { addressOf, domainOf } from './parse-address.ts';
+import type { PeoplePort } from './users-types.ts';
+
+export function peoplePort(parts: PortParts): PeoplePort {
+  const { models } = parts;
+  return {
+    async list(request) {
+      const rows = [...models.people.people()]
+        .filter((person) => matches(request.search, person.address, person.name))
+        .sort((a, b) => (a.address < b.address ? -1 : 1))
+        .map((person) => ({
+          address: person.address,
+          name: person.name,
+          enrolled: true,
+          smime: person.smime ? 1 : 0,
+          openpgp: person.openPgp ? 1 : 0,
+          sinceMs: person.sinceMs,
+        }));
+      return page(rows, request);
+    },
+    async enroll({ address, name }, by) {
+      const canonical = addressOf(address);
+      const domain = models.people.domainOf(canonical);
+      if (!domain) throw new AdminRefusal('not-allowed', 'This address is in none of our mail domains.');
+      const { language } = domain.settings;
+      const command = { type: 'EnrolPerson' as const, address: canonical, name, language, at: by.atMs };
+      const stream = personStream(canonical);
+      const person = await perform(parts, personDecider, stream, command, by);
+      // From now on an operator answers for the seat.
+      if (person.status === 'enrolled' && person.link) {
+        const own = { ...by, requestId: `${by.requestId}|link` };
+        await perform(parts, personDecider, stream, { type: 'LinkPerson', link: null, at: by.atMs }, own);
+      }
+    },
+    enrollList: ({ bytes }, by) => enrollList(parts, bytes, by),
+    async withdraw({ address }, by) {
+      const canonical = addressOf(address);
+      await perform(parts, personDecider, personStream(canonical), { type: 'RemovePerson', at: by.atMs }, by);
+    },
+    async domains() {
+      const people = [...models.people.people()];
+      return [...models.people.domains()].map(
+        ({ domain, organisation, settings, recipientCheck, published, sinceMs }) => ({
+          domain,
+          organisation,
+          language: settings.language,
+          recipientCheck,
+          published: parts.settings.publish ? published : null,
+          sinceMs,
+          people: people.filter((p) => p.address.toLowerCase().endsWith(`@${domain}`)).length,
+        }),
+      );
+    },
+    async addDomain({ domain, organisation }, by) {
+      const canonical = domainOf(domain);
+      const chosen = knownOrganisation(parts.models, organisation ?? FIRST_ORGANISATION);
+      const settings = {
+        enrolAtFirstNeed: true,
+        certificatesPerPerson: 'two' as const,
+        language: 'en' as const,
+      };
+      const command = {
+        type: 'AddMailDomain' as const,
+        domain: canonical,
+        settings,
+        organisation: chosen,
+        at: by.atMs,
+      };
+      await perform(parts, mailDomainDecider, mailDomainStream(canonical), command, by);
+    },
+    async setDomainLanguage({ domain, language }, by) {
+      const canonical = domainOf(domain);
+      const known = [...models.people.domains()].find((row) => row.domain === canonical);
+      if (!known) throw new AdminRefusal('unknown', 'This is not one of our mail domains.');
+      const settings = { ...known.settings, language };
+      const command = { type: 'ChangeMailDomain' as const, settings, at: by.atMs };
+      await perform(parts, mailDomainDecider, mailDomainStream(canonical), command, by);
+    },
+    async setRecipientCheck({ domain, check }, by) {
+      const command = { type: 'ChooseRecipientCheck' as const, check, at: by.atMs };
+      await perform(parts, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+    },
+    async setPublished({ domain, published }, by) {
+      const command = { type: 'ChoosePublication' as const, published, at: by.atMs };
+      await perform(parts, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+    },
+    async removeDomain({ domain }, by) {
+      const canonical = domainOf(domain);
+      await perform(
+        parts,
+        mailDomainDecider,
+        mailDomainStream(canonical),
+        { type: 'RemoveMailDomain', at: by.atMs },
+        by,
+      );
+    },
+  };
+}

@@ -1,0 +1,165 @@
+/**
+ * Does a change once for each idempotency key, whichever gateway is asked, and gives its answer again
+ * (docs/development/adr/0015-idempotency-keys.md).
+ *
+ * The procedure never runs a second time after it has recorded something: one that makes a password would answer with a password
+ * that the log does not have. Errors: `Problem`, `AdminRefusal` when the log takes nothing, and whatever `run` rejects with.
+ */
+import { createCipheriv, createDecipheriv, createHmac, randomBytes, randomUUID } from 'node:crypto';
+import {
+  type ApiRequest,
+  type ApiRequestCommand,
+  apiRequestDecider,
+  apiRequestStream,
+  type RequestOutcome,
+} from '#domain/admin/api-tokens/api-request.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { Problem, problemOf } from './problem.ts';
+import type { KeyedRequest, TokensPort } from './tokens-types.ts';
+
+const UNDER_WAY_MS = 15 * 60_000; // No procedure takes so long: the gateway that began it is gone.
+const SEALED_CHARS_MAX = 32 * 1024; // An event stays for ever.
+const REMEMBERED_MS = 15 * 60_000; // A client that lost an answer asks again within minutes.
+const REMEMBERED_CHARS_MAX = 8 * 1024 * 1024; // Of all answers together.
+const SCAN_EVENTS = 500;
+const SCAN_EVENTS_MAX = 20_000n; // A fifth of a second.
+const IV_BYTES = 12;
+const TAG_BYTES = 16;
+
+type Parts = Pick<PortParts, 'ledger' | 'log'> & { readonly nowMs: () => number };
+
+export function doOnce(parts: Parts): TokensPort['once'] {
+  const { ledger, log, nowMs } = parts;
+  const memory = answerMemory();
+  const asRefusal = (error: Error): never => {
+    throw unavailable(error);
+  };
+  return async (request, run) => {
+    const { actor, procedure } = request;
+    const stream = apiRequestStream(derived(request, 'stream').toString('hex').slice(0, 32));
+    const digest = derived(request, `input ${procedure} ${sortedJson(request.input)}`).toString('hex');
+    const record = (command: ApiRequestCommand) =>
+      execute(ledger, apiRequestDecider, stream, command, {
+        actor,
+        reason: '',
+        requestId: randomUUID(),
+        atMs: command.at,
+      });
+    const before = foldStream(apiRequestDecider, await ledger.readStream(stream).catch(asRefusal));
+    if (before.begun !== null && before.begun.digest !== digest)
+      throw new Problem('key-reused', 'This Idempotency-Key was used for another procedure or input.');
+    const kept = memory.get(stream) ?? before.ended?.answer ?? null;
+    if (kept !== null) return { json: opened(request, kept), isReplay: true };
+    await refuseSecondRun(parts, before, actor).catch(asRefusal);
+
+    const attempt = before.attempts + 1;
+    const position = String((await ledger.head().catch(asRefusal)).position);
+    const begun = await record({
+      type: 'BeginApiRequest',
+      attempt,
+      procedure,
+      digest,
+      position,
+      at: nowMs(),
+    }).catch(asRefusal);
+    if (begun.kind === 'refused') throw underWay();
+    // The caller gets the outcome even if the log does not: a repetition then finds an attempt without an end.
+    const end = (outcome: RequestOutcome, answer: string | null): Promise<unknown> =>
+      record({ type: 'EndApiRequest', attempt, outcome, answer, at: nowMs() }).catch((error: Error) =>
+        log.warn({ actor, procedure, error: error.message }, 'end of a request not recorded'),
+      );
+    const json = await run().catch(async (error: unknown) => {
+      await end(problemOf(error).status >= 500 ? 'interrupted' : 'refused', null);
+      throw error;
+    });
+    const answer = sealed(request, json);
+    memory.keep(stream, answer);
+    const mayStay = (json === 'null' || request.storesResponse) && answer.length <= SEALED_CHARS_MAX;
+    await end('done', mayStay ? answer : null);
+    return { json, isReplay: false };
+  };
+}
+
+const underWay = (): Problem => new Problem('under-way', 'A request with this Idempotency-Key is under way.');
+
+async function refuseSecondRun(parts: Parts, { begun, ended }: ApiRequest, actor: string): Promise<void> {
+  if (begun === null || ended?.outcome === 'refused') return;
+  if (ended?.outcome === 'done')
+    throw new Problem(
+      'answer-not-kept',
+      'This request is done. Its answer was not kept: it may hold a secret, or is large.',
+    );
+  if (ended === null && parts.nowMs() - begun.at < UNDER_WAY_MS) throw underWay();
+  if (await mayHaveRecorded(parts, actor, BigInt(begun.position))) {
+    const detail = `This request was interrupted, and may be done: see the events of this token after position ${begun.position}.`;
+    throw new Problem('outcome-unknown', detail);
+  }
+}
+
+/** False only when the token has surely recorded nothing after `position`. */
+async function mayHaveRecorded({ ledger }: Parts, actor: string, position: bigint): Promise<boolean> {
+  for (let from = position + 1n; from < position + SCAN_EVENTS_MAX; ) {
+    const events = await ledger.read(from, SCAN_EVENTS);
+    if (events.length === 0) return false;
+    if (events.some((event) => event.actor === actor && !event.stream.startsWith(apiRequestStream(''))))
+      return true;
+    from += BigInt(events.length);
+  }
+  return true;
+}
+
+/** Only the client has token and key. */
+const derived = ({ token, key }: KeyedRequest, purpose: string): Buffer =>
+  createHmac('sha256', token).update(`${key}\n${purpose}`).digest();
+
+/** The order of an object's fields is no difference. */
+const sortedJson = (input: unknown): string =>
+  JSON.stringify(input ?? {}, (_name, value: unknown) =>
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : value,
+  );
+
+function sealed(request: KeyedRequest, json: string): string {
+  const iv = randomBytes(IV_BYTES);
+  const cipher = createCipheriv('aes-256-gcm', derived(request, 'answer'), iv);
+  return Buffer.concat([iv, cipher.update(json, 'utf8'), cipher.final(), cipher.getAuthTag()]).toString(
+    'base64url',
+  );
+}
+
+function opened(request: KeyedRequest, answer: string): string {
+  const octets = Buffer.from(answer, 'base64url');
+  const cipher = createDecipheriv('aes-256-gcm', derived(request, 'answer'), octets.subarray(0, IV_BYTES));
+  cipher.setAuthTag(octets.subarray(-TAG_BYTES));
+  return Buffer.concat([cipher.update(octets.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString(
+    'utf8',
+  );
+}
+
+/** Sealed answers of the last minutes, also those that must not stand in the log. */
+function answerMemory(): {
+  get(stream: string): string | undefined;
+  keep(stream: string, answer: string): void;
+} {
+  const answers = new Map<string, string>();
+  let chars = 0;
+  const forget = (stream: string): void => {
+    chars -= answers.get(stream)?.length ?? 0;
+    answers.delete(stream);
+  };
+  return {
+    get: (stream) => answers.get(stream),
+    keep(stream, answer) {
+      answers.set(stream, answer);
+      chars += answer.length;
+      setTimeout(forget, REMEMBERED_MS, stream).unref();
+      for (const oldest of answers.keys()) {
+        if (chars <= REMEMBERED_CHARS_MAX) break;
+        forget(oldest);
+      }
+    },
+  };
+}

@@ -1,0 +1,102 @@
+/** Procedures about the tokens of the API for machines. An operator of one organisation sees and makes only tokens of that one. */
+import { z } from 'zod';
+import { TOKEN_DAYS_MAX } from '#domain/admin/api-tokens/api-token.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { AdminContext } from '#node/admin/server/api/context.ts';
+import {
+  actorOf,
+  change,
+  line,
+  optionalReason,
+  organisationName,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import { METRICS_SCOPE, scopeWordsFor } from './token-scope.ts';
+import type { TokenRow, TokensPort } from './tokens-types.ts';
+
+declare module '#node/admin/server/api/context.ts' {
+  interface AdminPorts {
+    readonly tokens: TokensPort;
+  }
+}
+
+const DAYS_USUAL = 90;
+const SCOPE_WORDS_MAX = 100; // With more, a topic says it shorter.
+
+async function tokensOf({ ports, caller }: AdminContext): Promise<TokenRow[]> {
+  const own = caller?.organisation ?? null;
+  return (await ports.tokens.list()).filter(({ organisation }) => own === null || organisation === own);
+}
+
+function scopeWords({ access, caller }: AdminContext): string[] {
+  const allowed = access.procedures.filter(({ name }) => caller?.procedures.has(name));
+  const words = [
+    ...allowed.flatMap(scopeWordsFor),
+    ...(caller?.organisation === null ? [METRICS_SCOPE] : []),
+  ];
+  return [...new Set(words)].sort();
+}
+
+export const tokensProcedures = router({
+  list: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => tokensOf(ctx),
+  ),
+
+  /** The words that this operator can put into a scope. */
+  scopes: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => scopeWords(ctx),
+  ),
+
+  make: change({
+    access: 'operators',
+    scope: 'organisation',
+    discloses: { recordedAs: 'ApiTokenMade' },
+    dangerous: true,
+  })
+    .input(
+      z.strictObject({
+        name: z
+          .string()
+          .trim()
+          .regex(/^[a-z0-9][a-z0-9._-]{0,39}$/, 'up to 40 lower-case letters, digits, dots, hyphens'),
+        scope: z.array(line(100).min(1)).min(1).max(SCOPE_WORDS_MAX),
+        days: z.number().int().min(1).max(TOKEN_DAYS_MAX).default(DAYS_USUAL),
+        organisation: organisationName.optional(),
+        reason: optionalReason,
+      }),
+    )
+    .mutation(({ ctx, input: { name, scope, days, reason: why, ...input } }) => {
+      const own = ctx.caller?.organisation ?? null;
+      const organisation = input.organisation ?? own;
+      if (own !== null && organisation !== own)
+        throw new AdminRefusal('not-allowed', 'You can make tokens only for your own organisation.');
+      const known = scopeWords(ctx);
+      const unknown = scope.filter((word) => !known.includes(word));
+      if (unknown.length > 0) {
+        const choose = 'Choose from the list on the page, or from: sealgate tokens scopes';
+        throw new AdminRefusal(
+          'malformed',
+          `A token of yours cannot have the scope ${unknown.join(', ')}. ${choose}`,
+        );
+      }
+      if (organisation !== null && scope.includes(METRICS_SCOPE))
+        throw new AdminRefusal(
+          'not-allowed',
+          'Metrics are of the whole gateway. Leave the organisation out.',
+        );
+      return ctx.ports.tokens.make(
+        { name, scope: [...new Set(scope)], days, organisation },
+        actorOf(ctx, why),
+      );
+    }),
+
+  revoke: change({ access: 'operators', scope: 'organisation', discloses: 'nothing', tokens: true })
+    .input(z.strictObject({ id: line(100).min(1), reason }))
+    .mutation(async ({ ctx, input }) => {
+      if (!(await tokensOf(ctx)).some(({ id }) => id === input.id))
+        throw new AdminRefusal('unknown', 'There is no token with this id.');
+      await ctx.ports.tokens.revoke({ id: input.id }, actorOf(ctx, input.reason));
+    }),
+});

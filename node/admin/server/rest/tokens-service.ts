@@ -1,0 +1,55 @@
+/** Tokens from the read models; changes by their decider. */
+import { createHash, randomBytes } from 'node:crypto';
+import { apiTokenDecider, apiTokenStream } from '#domain/admin/api-tokens/api-token.ts';
+import { seenInCluster } from '#node/admin/server/api/cluster-sync.ts';
+import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
+import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import type { KnownApiToken } from '#projections/api-tokens.ts';
+import { doOnce } from './idempotency.ts';
+import type { TokenRow, TokensPort } from './tokens-types.ts';
+
+const TOKEN_BYTES = 32;
+const TOKEN_PREFIX = 'sgt_'; // Lets a scanner for secrets find one in a repository.
+const ID_BYTES = 3; // Tell a token from its successor with the same name.
+
+const sha256Of = (token: string): string => createHash('sha256').update(token).digest('hex');
+
+export function tokensPort(parts: PortParts & { readonly nowMs: () => number }): TokensPort {
+  const { apiTokens } = parts.models;
+  return {
+    list: async () => [...apiTokens.all()].reverse().map((token) => rowOf(token, parts.nowMs())),
+    async make({ name, scope, days, organisation }, by) {
+      const id = `${name}-${randomBytes(ID_BYTES).toString('hex')}`;
+      const token = TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url');
+      const command = {
+        type: 'MakeApiToken' as const,
+        ...{ tokenId: id, sha256: sha256Of(token), maker: by.actor, scope, days, at: by.atMs },
+        organisation: organisation === null ? null : knownOrganisation(parts.models, organisation),
+      };
+      const made = await perform(parts, apiTokenDecider, apiTokenStream(id), command, by);
+      if (made.status === 'absent') throw new Error('a token was made and is absent');
+      return { id, token, untilMs: made.facts.until };
+    },
+    async revoke({ id }, by) {
+      await perform(parts, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken', at: by.atMs }, by);
+    },
+    async find(token) {
+      const sha256 = sha256Of(token);
+      const known = () => [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
+      const found = known() ?? (await seenInCluster(parts).then(known));
+      return found ? rowOf(found, parts.nowMs()) : null;
+    },
+    once: doOnce(parts),
+  };
+}
+
+function rowOf(token: KnownApiToken, nowMs: number): TokenRow {
+  const { tokenId: id, maker, scope, organisation, until: untilMs } = token.facts;
+  return { id, maker, scope, organisation, madeAtMs: token.madeAt, untilMs, state: stateOf(token, nowMs) };
+}
+
+function stateOf({ status, makerDisabled, facts }: KnownApiToken, nowMs: number): TokenRow['state'] {
+  if (status === 'revoked') return 'revoked';
+  if (nowMs >= facts.until) return 'expired';
+  return makerDisabled ? 'maker-disabled' : 'valid';
+}

@@ -1,0 +1,234 @@
+/**
+ * The directory of people over a real ledger: imports, what they change, and what rules are told.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
+import { directoryPort } from '#node/admin/features/users/directory/directory-service.ts';
+import type { DirectoryPort } from '#node/admin/features/users/directory/directory-types.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
+import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { searchDirectory } from '#node/platform/fetch/directory.ts';
+import type { DirectorySearch } from '#node/platform/fetch/port.ts';
+import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '../../../../../../support/gateway/slapd.ts';
+import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+
+let stage: RealParts;
+let directory: DirectoryPort;
+before(async () => {
+  stage = await realParts();
+  const fetch = {
+    searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, allowedRanges(['127.0.0.0/8'])),
+    changeDirectory: async () => assert.fail(),
+  };
+  const people = askedPeople({ ...stage.parts, fetch });
+  directory = directoryPort({ ...stage.parts, fetch, people });
+});
+after(() => stage?.stop());
+
+const request = (text: string, over: { list?: string; isPartial?: boolean } = {}) => ({
+  bytes: Buffer.from(text),
+  list: '',
+  isPartial: false,
+  encoding: null,
+  columns: [],
+  ...over,
+});
+const take = (text: string, over: { list?: string; isPartial?: boolean; confirmed?: boolean } = {}) =>
+  directory.import({ confirmed: false, ...request(text, over), ...over }, stage.by('uwe'));
+const groupsOf = async (address: string) => (await directory.about({ address })).groups;
+
+const staff = (department: string, who = 'jo') =>
+  `mail;department;memberOf\n${who}@example.org;${department};${department} team\n${Array.from({ length: 20 }, (_, n) => `p${n}@example.org;IT;IT team`).join('\n')}\n`;
+
+describe('the directory of people', () => {
+  it('shows what a file changes, and changes nothing before it is imported', async () => {
+    const preview = await directory.preview(request(staff('HR')));
+    assert.deepEqual([preview.added.count, preview.size, preview.mustConfirm], [21, 21, false]);
+    assert.deepEqual(await directory.about({ address: 'jo@example.org' }), { attributes: {}, groups: [] });
+    await take(staff('HR'));
+    assert.deepEqual(await directory.about({ address: 'Jo@Example.org' }), {
+      attributes: { department: ['HR'] },
+      groups: ['HR team'],
+    });
+    assert.deepEqual(await groupsOf('jo+news@example.org'), ['HR team'], 'a tag leads to the same person');
+  });
+
+  it('adds groups in groups from a second file, ends circles, and tells them', async () => {
+    const groups = 'Group,Member\nBoard,HR team\nEverybody,Board\nBoard,Everybody\nBoard,ceo@example.org\n';
+    assert.deepEqual((await take(groups)).circles, [['Board', 'Everybody']]);
+    assert.deepEqual(await groupsOf('jo@example.org'), ['Board', 'Everybody', 'HR team']);
+    assert.deepEqual(await groupsOf('ceo@example.org'), ['Board', 'Everybody']);
+    assert.deepEqual(
+      (await directory.lists()).lists.map(({ name, size }) => [name, size]),
+      [
+        ['people', 21],
+        ['groups', 4],
+      ],
+    );
+  });
+
+  it('tells who moves, and which rule in force would have nobody any more', async () => {
+    const book = {
+      version: 1 as const,
+      commands: {},
+      rules: [
+        {
+          name: 'Staff matters',
+          when: { group: { of: 'sender' as const, is: 'HR team' } },
+          passes: [{ actions: [{ do: 'hold' as const }] }],
+        },
+      ],
+    };
+    const at = Date.now();
+    for (const command of [
+      { type: 'SaveRuleBookDraft', book, at },
+      { type: 'PublishRuleBookDraft', at },
+    ] as const)
+      await perform(stage.parts, ruleBookDecider, RULE_BOOK_STREAM, command, stage.by('uwe'));
+    await assert.rejects(take(staff('Sales')), /Staff matters/);
+    const { changed, idleRules } = await directory.preview(request(staff('Sales')));
+    assert.deepEqual(changed.first, [
+      { name: 'jo@example.org', what: 'department: HR → Sales; + Sales team; − HR team' },
+    ]);
+    assert.match(idleRules.join(), /Staff matters.*HR team/);
+  });
+
+  it('asks again before many people lose something, and keeps others where that is asked for', async () => {
+    const few = 'mail;department;memberOf\njo@example.org;HR;HR team\n';
+    await assert.rejects(take(few), /one in ten/);
+    assert.equal((await take(few, { isPartial: true })).gone.count, 0);
+    await assert.rejects(take('Group,Member\nA,b@example.org\n', { list: 'People' }), /another name/);
+    assert.equal((await take(few, { confirmed: true })).size, 1);
+    assert.deepEqual(await groupsOf('p1@example.org'), []);
+  });
+
+  it('records nothing for the same file again, and one batch for 20,000 people', async () => {
+    const many = `mail,department,title,memberOf\n${Array.from(
+      { length: 20_000 },
+      (_, n) =>
+        `partner.${n}@partner.example,Dept ${n % 40},Title ${n % 500},"CN=Team ${n % 200},OU=Groups,DC=partner,DC=example;CN=All,OU=Groups,DC=partner,DC=example"`,
+    ).join('\n')}\n`;
+    await take(many, { list: 'partners' });
+    assert.deepEqual(await groupsOf('partner.19999@partner.example'), ['All', 'Team 199']);
+    const { position } = await stage.parts.ledger.head();
+    await take(many, { list: 'partners' });
+    assert.equal((await stage.parts.ledger.head()).position, position);
+  });
+
+  it('counts seats, and knows their limit', async () => {
+    await directory.limitSeats({ limit: 5 }, stage.by('uwe'));
+    assert.deepEqual(await directory.seats(), { taken: 0, limit: 5 });
+  });
+
+  it('forgets a list that is removed', async () => {
+    await directory.remove({ list: 'partners' }, stage.by('uwe'));
+    assert.deepEqual(await groupsOf('partner.1@partner.example'), []);
+  });
+});
+
+describe('people of a directory server', () => {
+  const PEOPLE = 1200; // More than a server gives at once.
+  const ou = (name: string): string =>
+    `dn: ou=${name},${LDAP_BASE}\nobjectClass: organizationalUnit\nou: ${name}\n\n`;
+  const person = (uid: string, ...more: string[]): string => {
+    const dn = `dn: uid=${uid},ou=People,${LDAP_BASE}`;
+    return [dn, 'objectClass: inetOrgPerson', `uid: ${uid}`, `cn: ${uid}`, `sn: ${uid}`, ...more, '\n'].join(
+      '\n',
+    );
+  };
+  const group = (name: string, ...members: string[]): string =>
+    [
+      `dn: cn=${name},ou=Groups,${LDAP_BASE}`,
+      ...['objectClass: groupOfNames', `cn: ${name}`],
+      ...members.map((dn) => `member: ${dn},${LDAP_BASE}`),
+      '\n',
+    ].join('\n');
+
+  it('are read with their groups, and groups in groups; who has no address is left out', async () => {
+    const slapd = await startSlapd();
+    try {
+      const others = Array.from({ length: PEOPLE }, (_, n) => person(`p${n}`, `mail: p${n}@staff.example`));
+      slapd.add(
+        [
+          ...[ou('People'), ou('Groups'), ...others],
+          person(
+            'zoë'.normalize('NFC'),
+            'mail: Zoe@staff.example',
+            'title:: Q2hlZsOkcnp0aW4=',
+            'roomNumber: 7',
+          ),
+          person('backup'),
+          person('eve', 'mail: eve@staff.example', `displayName: uid=p1,ou=People,${LDAP_BASE}`),
+          person('al', 'mail: al@staff.example').replace('uid=al,', 'mail=al@staff.example,'),
+          person('bo', 'mail: bo@staff.example', 'employeeNumber: 7').replace('uid=bo,', 'employeeNumber=7,'),
+          person('Clinic').replace('uid=Clinic,', 'cn=Clinic,'),
+          group('Physicians', 'uid=zoë,ou=People', 'uid=backup,ou=People').replace(
+            /\n$/,
+            'objectClass: extensibleObject\nmail: physicians@staff.example\n\n',
+          ),
+          group('Clinic', 'cn=Physicians,ou=Groups'),
+          group(
+            'Night',
+            ...['employeeNumber=7', 'mail=al@staff.example', 'uid=p1', 'cn=Clinic'].map(
+              (rdn) => `${rdn},ou=People`,
+            ),
+          ),
+        ].join(''),
+      );
+      const server = { server: slapd.url, startTls: false, authority: null, user: LDAP_ADMIN };
+      const asked = { ...server, follow: [], base: '', filter: '', columns: ['roomNumber'] };
+      for (const what of ['people', 'groups'] as const) {
+        const { file: bytes } = await directory.read({ ...asked, what });
+        const over = { list: `staff ${what}`, confirmed: false };
+        const done = await directory.import(
+          { ...request(''), bytes, columns: ['roomNumber'], ...over },
+          stage.by('uwe'),
+        );
+        assert.deepEqual(
+          done.problems.first.map(({ message }) => message),
+          what === 'people'
+            ? []
+            : [`nobody is known as cn=Clinic,ou=People,${LDAP_BASE}; the group Clinic is another entry`],
+        );
+        assert.equal(done.size, what === 'people' ? PEOPLE + 4 : 6);
+      }
+      for (const who of ['p1', 'al', 'bo'])
+        assert.deepEqual(await groupsOf(`${who}@staff.example`), ['Night']);
+      assert.deepEqual(await groupsOf('eve@staff.example'), []);
+      assert.deepEqual(await groupsOf('physicians@staff.example'), ['Clinic', 'Physicians']);
+      for (const over of [{ server: slapd.secureUrl }, { startTls: true }])
+        await assert.rejects(
+          directory.read({ ...asked, ...over, what: 'people' }),
+          /not trusted.*--authority.*\(self.signed certificate\)$/,
+        );
+      const inClear = slapd.secureUrl.replace('ldaps:', 'ldap:');
+      for (const over of [{}, { user: null }, { startTls: true }])
+        await assert.rejects(
+          directory.read({ ...asked, ...over, server: inClear, what: 'people' }),
+          /port for TLS.*ldaps:/,
+        );
+      await assert.rejects(
+        directory.read({ ...asked, server: slapd.url.replace('ldap:', 'ldaps:'), what: 'people' }),
+        /port without TLS/,
+      );
+      assert.deepEqual(await directory.about({ address: 'zoe@staff.example' }), {
+        attributes: { title: ['Chefärztin'], roomNumber: ['7'] },
+        groups: ['Clinic', 'Physicians'],
+      });
+      await assert.rejects(
+        directory.read({ ...asked, user: { ...LDAP_ADMIN, password: 'x' }, what: 'people' }),
+        {
+          message: 'The directory gave no answer: wrong user or password',
+        },
+      );
+      await assert.rejects(directory.read({ ...asked, filter: '(mail=nobody@x)', what: 'people' }), {
+        code: 'unknown',
+      });
+    } finally {
+      await slapd.stop();
+    }
+  });
+});

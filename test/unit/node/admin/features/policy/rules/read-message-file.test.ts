@@ -1,0 +1,56 @@
+/** Message files as operators have them: what they say, and what is refused in words. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { readMailFile } from '#node/admin/features/policy/rules/read-message-file.ts';
+
+const read = (text: string) => {
+  const file = readMailFile(Buffer.from(text));
+  assert.ok(typeof file !== 'string', String(file));
+  return { ...file, text: Buffer.from(file.octets.slice(0, file.octets.sizeBytes)).toString() };
+};
+
+describe('a message file', () => {
+  it('is read as a mail program sends it, with the envelope that its header tells', () => {
+    const { text, sender, recipients } = read(
+      'From: Jo <jo@Example.org>\nTo: a@x.example, B <b@x.example>\nCc: a@x.example\nBcc: c@x.example\n\nhello\n',
+    );
+    assert.match(text, /^From: .*\r\nTo: [\s\S]*\r\n\r\nhello\r\n$/);
+    assert.equal(sender, 'jo@example.org');
+    assert.deepEqual(recipients, ['a@x.example', 'b@x.example', 'c@x.example']);
+  });
+
+  it('knows its sender by what a mail server has written down', () => {
+    assert.equal(
+      read('Return-Path: <bounce@x.example>\nFrom: jo@example.org\n\nx').sender,
+      'bounce@x.example',
+    );
+    assert.equal(read('Return-Path: <>\nFrom: jo@example.org\n\nx').sender, null);
+  });
+
+  it('may begin with the mark that an editor puts before UTF-8', () => {
+    const file = read('\ufeffFrom: jo@example.org\nTo: a@x.example\n\nx');
+    assert.ok(file.text.startsWith('From: ') && file.sender === 'jo@example.org');
+  });
+
+  it('may begin with the line of a mailbox file', () => {
+    const file = read(
+      'From jo@example.org Mon Nov 23 10:00:00 2026\nFrom: jo@example.org\nTo: a@x.example\n\nx',
+    );
+    assert.deepEqual([file.sender, file.recipients], ['jo@example.org', ['a@x.example']]);
+  });
+
+  for (const [name, file, text] of [
+    ['empty', '', /empty/],
+    ['of Outlook', Buffer.from('d0cf11e0a1b11ae10000', 'hex'), /Outlook.*\.eml/],
+    ['a PDF', '%PDF-1.7\n%\n1 0 obj\n', /no message file/],
+    ['a picture', Buffer.from('89504e470d0a1a0a', 'hex'), /no message file/],
+    ['notes', 'Buy: milk\n\nand bread', /no message file/],
+    ['with an endless header', `From: a@x.example\n${'X-A: b\n'.repeat(60_000)}\n`, /too long/],
+  ] as const) {
+    it(`is refused with the reason when it is ${name}`, () => {
+      const refused = readMailFile(Buffer.from(file));
+      assert.ok(typeof refused === 'string');
+      assert.match(refused, text);
+    });
+  }
+});
