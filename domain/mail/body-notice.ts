@@ -10,18 +10,11 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { statusTexts } from './status-texts.ts';
 import { firstTexts, isHtml, type Replacement, textInstead, textOfPart, withReplaced } from './text-parts.ts';
 
-/** Around the report. */
-export const BODY_FRAMES: Record<Language, string> = {
-  en: '[Checked by the mail gateway] {status}',
-  de: '[Vom Mail-Gateway geprüft] {status}',
-  nl: '[Gecontroleerd door de mailgateway] {status}',
-  fr: '[Vérifié par la passerelle de messagerie] {status}',
-};
-
 export function bodyNotice(status: string, language: Language, own: NoticeText | undefined): string {
-  const builtIn = { subject: '', text: BODY_FRAMES[language].replace('{status}', () => status) };
+  const builtIn = { subject: '', text: statusTexts(language)('bodyFrame', { status }) };
   return inOwnWords(own, builtIn, { status }).text;
 }
 

@@ -3,7 +3,7 @@ import { cleanLine } from '#domain/formats/mime/subject.ts';
 import type { OutlookOnly } from '#domain/formats/tnef/unpack-mail.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { withoutSteering } from '#domain/kernel/text/direction.ts';
-import { STATUS_TEXTS } from './status-texts.ts';
+import { statusTexts } from './status-texts.ts';
 
 export interface Conversions {
   /** HTML or other active content was disarmed. */
@@ -20,17 +20,17 @@ const LABEL_CHARACTERS_MAX = 100;
 /** One paragraph for each conversion; none when nothing was lost. */
 export function conversionNotices(conversions: Conversions, language: Language): string[] {
   const { disarmed, signatureRemoved, outlookOnly } = conversions;
-  const texts = STATUS_TEXTS[language].converted;
+  const t = statusTexts(language);
   const notices = [
-    ...(disarmed ? [texts.disarmed] : []),
-    ...(signatureRemoved ? [texts.signatureRemoved] : []),
+    ...(disarmed ? [t('report.converted.disarmed')] : []),
+    ...(signatureRemoved ? [t('report.converted.signatureRemoved')] : []),
   ];
   if (!outlookOnly) return notices;
   const { votingOptions, votes } = outlookOnly;
   const sentences = [
-    texts.outlookOnly,
-    ...listed(texts.votingOptions, votingOptions),
-    ...listed(texts.vote, votes),
+    t('report.converted.outlookOnly'),
+    ...listed(t('report.converted.votingOptions'), votingOptions),
+    ...listed(t('report.converted.vote'), votes),
   ];
   return [...notices, sentences.join(' ')];
 }

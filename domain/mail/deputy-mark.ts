@@ -1,19 +1,22 @@
 /** What tells a deputy for whom a mail was: a word in front of the subject, and a field for programs. */
+
 import { textField } from '#domain/formats/mime/header.ts';
 import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
+import { statusTexts } from './status-texts.ts';
 
-const FOR: Readonly<Record<Language, string>> = { en: 'for', de: 'für', nl: 'voor', fr: 'pour' };
+const tagOf = (language: Language): string => statusTexts(language)('delegateTag');
 
-const MARK = new RegExp(`^\\[(?:${Object.values(FOR).join('|')}) [^\\s@]+@[^\\s@]+\\]$`);
+const MARK = new RegExp(`^\\[(?:${LANGUAGES.map(tagOf).join('|')}) [^\\s@]+@[^\\s@]+\\]$`);
 
 /** `tag`: in lower case, with its square brackets. */
 export const isDeputyMark = (tag: string): boolean => MARK.test(tag);
 
 export function deputyMark({ header }: MimeEntity, absent: string, language: Language): HeaderEdit[] {
-  const subject = cleanLine(`[${FOR[language]} ${absent}] ${subjectOf(header)}`);
+  const subject = cleanLine(`[${tagOf(language)} ${absent}] ${subjectOf(header)}`);
   return [
     { kind: 'append', bytes: textField('X-Sealgate-Deputy-For', absent) },
     ...replaceNamed(header, 'subject', textField('Subject', subject)),

@@ -23,7 +23,7 @@ import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/formats/mime
 import { tidyField } from '#domain/formats/mime/tidy-field.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
-import { REPORT_TEXTS, type ReportKind, reportLanguages } from './report-texts.ts';
+import { type ReportKind, reportLanguages, reportTexts } from './report-texts.ts';
 
 export interface DsnRecipient {
   readonly address: string;
@@ -159,15 +159,18 @@ export function reportText({
   own,
   hasContent,
 }: ReportTextFacts): NoticeText {
-  const texts = REPORT_TEXTS[language][kind];
+  const t = reportTexts(language);
+  const title = t(`kinds.${kind}.subject`);
   const lines = recipients.map(({ address, text, status }) => {
     const reason = typeof text === 'string' ? text : text[language];
     return `  ${address}\n    ${oneLine(reason, 500)} (${status})`;
   });
-  const closing = (hasContent && texts.closingWithContent) || texts.closing;
+  const closing = t(
+    hasContent && kind === 'failed' ? 'kinds.failed.closingWithContent' : `kinds.${kind}.closing`,
+  );
   const builtIn = {
-    subject: about === '' ? texts.subject : `${texts.subject}${language === 'fr' ? ' : ' : ': '}${about}`,
-    text: [texts.greeting, '', texts.recipients, ...lines, '', closing].join('\n'),
+    subject: about === '' ? title : t('subjectLine', { title, subject: about }),
+    text: [t(`kinds.${kind}.greeting`), '', t(`kinds.${kind}.recipients`), ...lines, '', closing].join('\n'),
   };
   return inOwnWords(own, builtIn, { recipients: lines.join('\n'), subject: about });
 }

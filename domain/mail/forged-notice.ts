@@ -5,11 +5,12 @@
  * Only the words that make a reader believe go, with a mark in their place: an answer quotes the notice that its first mail had.
  * Where they stand in a signed text, its signature goes too: the reader's program would else vouch for them.
  */
+
 import { placedSkeleton, skeletonOf } from '#domain/formats/address/look-alike.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { BODY_FRAMES } from './body-notice.ts';
-import { STATUS_TEXTS } from './status-texts.ts';
+import { LANGUAGES } from '#domain/kernel/language.ts';
+import { statusTexts } from './status-texts.ts';
 import {
   contentInstead,
   isHtml,
@@ -30,8 +31,9 @@ const MARK = '[…]';
 
 /** What the notices say in all languages, `own` being those that a mail domain has written itself. */
 export function noticePhrases(own: readonly string[]): string[] {
-  const good = Object.values(STATUS_TEXTS).flatMap(({ valid, byGateway }) => [valid, byGateway]);
-  const built = [...Object.values(BODY_FRAMES), ...good].flatMap((text) => text.split(/\{\w+\}/));
+  const built = LANGUAGES.map(statusTexts)
+    .flatMap((t) => [t('bodyFrame'), t('report.valid'), t('report.byGateway')])
+    .flatMap((text) => text.split(/\{\{\w+\}\}/));
   const literal = [...built, ...own.flatMap(besideStatus)];
   return [...new Set(literal.map(skeletonOf))].filter((skeleton) => skeleton.length >= LETTERS_MIN);
 }

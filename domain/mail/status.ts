@@ -18,7 +18,7 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { type Conversions, conversionNotices, conversionWords } from './conversions.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
-import { STATUS_TEXTS, type StatusTexts } from './status-texts.ts';
+import { type StatusTexts, statusTexts } from './status-texts.ts';
 import { type SignaturePhrase, subjectTag } from './subject-tags.ts';
 import type { TimeStampReport, Verdict } from './verdict.ts';
 
@@ -69,7 +69,8 @@ export function statusReport(
   takenOut: readonly string[],
   language: Language,
 ): string {
-  const takenText = takenOut.length > 0 ? `${STATUS_TEXTS[language].takenOut} ${takenOut.join(', ')}.` : '';
+  const takenText =
+    takenOut.length > 0 ? `${statusTexts(language)('report.takenOut')} ${takenOut.join(', ')}.` : '';
   return oneSpaced(cleanLine(`${statusText(verdict, header, language)} ${takenText}`));
 }
 
@@ -187,23 +188,23 @@ function weakAlgorithms(verdict: Verdict): string[] {
 
 /** One paragraph for people; empty for a mail without protection. */
 function statusText(verdict: Verdict, header: Header, language: Language): string {
-  const texts = STATUS_TEXTS[language];
+  const t = statusTexts(language);
   const { writtenIn } = verdict;
-  if (writtenIn) return cleanLine(filled(texts.writtenIn[writtenIn.place], { address: writtenIn.address }));
-  const sentences = [...encryptionTexts(verdict, texts), ...signatureTexts(verdict, header, texts)];
-  if (verdict.timeStamp && tellsOfTime(verdict)) sentences.push(timeStampText(verdict.timeStamp, texts));
+  if (writtenIn) return cleanLine(t(`report.writtenIn.${writtenIn.place}`, { address: writtenIn.address }));
+  const sentences = [...encryptionTexts(verdict, t), ...signatureTexts(verdict, header, t)];
+  if (verdict.timeStamp && tellsOfTime(verdict)) sentences.push(timeStampText(verdict.timeStamp, t));
   const revokedAtMs = verdict.signer?.revokedLaterAtMs;
-  if (revokedAtMs !== undefined) sentences.push(filled(texts.revokedLater, { at: timeText(revokedAtMs) }));
+  if (revokedAtMs !== undefined) sentences.push(t('report.revokedLater', { at: timeText(revokedAtMs) }));
   for (const what of ['encrypted', 'signed'] as const) {
     const reasons = new Set(verdict.left?.filter((one) => one.what === what).map(({ why }) => why));
-    for (const why of reasons) sentences.push(`${texts.left[what]} ${texts.whyLeft[why]}.`);
+    for (const why of reasons) sentences.push(`${t(`report.left.${what}`)} ${t(`report.whyLeft.${why}`)}.`);
   }
   const weak = weakAlgorithms(verdict);
-  if (weak.length > 0) sentences.push(`${texts.weak} ${weak.join(', ')}.`);
+  if (weak.length > 0) sentences.push(`${t('report.weak')} ${weak.join(', ')}.`);
   return cleanLine(sentences.join(' '));
 }
 
-function encryptionTexts({ layers, encryption, signature, left }: Verdict, texts: StatusTexts): string[] {
+function encryptionTexts({ layers, encryption, signature, left }: Verdict, t: StatusTexts): string[] {
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const [opened, closed] = [true, false].map((is) =>
     encrypted.filter((layer) => (layer.outcome === 'opened') === is),
@@ -212,44 +213,44 @@ function encryptionTexts({ layers, encryption, signature, left }: Verdict, texts
     some.length > 0 && some.every((layer) => layer.whole === false);
   const sentences: string[] = [];
   if (opened.length > 0 || encryption === 'opened')
-    sentences.push(isPart(opened) ? texts.partOpened : texts.opened);
+    sentences.push(isPart(opened) ? t('report.partOpened') : t('report.opened'));
   if (closed.length > 0 || (encryption === 'not-opened' && !left))
-    sentences.push(isPart(closed) ? texts.partNotOpened : texts.notOpened);
-  if (closed.some((layer) => layer.reason === 'weak-cipher')) sentences.push(texts.weakCipher);
+    sentences.push(isPart(closed) ? t('report.partNotOpened') : t('report.notOpened'));
+  if (closed.some((layer) => layer.reason === 'weak-cipher')) sentences.push(t('report.weakCipher'));
   for (const method of new Set(closed.flatMap((layer) => layer.unknownMethod ?? []))) {
-    sentences.push(filled(texts.unknownCipher, { method }));
+    sentences.push(t('report.unknownCipher', { method }));
   }
   // A valid signature inside says more than authenticated encryption would.
   const isSigned = signature === 'valid' || signature === 'gateway';
   if (!isSigned && opened.some((layer) => !layer.authenticated && !layer.signedInside))
-    sentences.push(texts.notAuthenticated);
+    sentences.push(t('report.notAuthenticated'));
   return sentences;
 }
 
-function signatureTexts(verdict: Verdict, header: Header, texts: StatusTexts): string[] {
+function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): string[] {
   const { signature, encryption, signer, problem, onBehalf } = verdict;
   const who = signer === null ? '' : `${signer.addresses[0] ?? ''} (${signer.name})`;
-  const unchecked = signer?.revocationUnchecked ? [texts.revocationUnchecked] : [];
-  if (signature === 'valid') return [`${texts.valid} ${who}.`, ...unchecked];
+  const unchecked = signer?.revocationUnchecked ? [t('report.revocationUnchecked')] : [];
+  if (signature === 'valid') return [`${t('report.valid')} ${who}.`, ...unchecked];
   if (signature === 'gateway') {
-    return [filled(texts.byGateway, { domain: signer?.gatewayOf ?? '' }), ...unchecked];
+    return [t('report.byGateway', { domain: signer?.gatewayOf ?? '' }), ...unchecked];
   }
-  if (signature === 'none') return encryption === 'opened' ? [texts.noSignature] : [];
+  if (signature === 'none') return encryption === 'opened' ? [t('report.noSignature')] : [];
   if (onBehalf) {
     const from = parseFrom(header.fields);
     const names = { signer: who, from: from.ok ? from.address.text : '' };
-    return [filled(texts.onBehalf, names), ...unchecked];
+    return [t('report.onBehalf', names), ...unchecked];
   }
   if (problem === 'revocation-unknown' && signer !== null)
-    return [filled(texts.revocationUnknown, { signer: who })];
+    return [t('report.revocationUnknown', { signer: who })];
   if (problem === 'part-only' && signer !== null)
-    return [filled(texts.partSigned, { signer: who }), ...unchecked];
-  if (problem === 'signed-apart') return [filled(texts.signedApart, { signer: who })];
-  if (problem === 'around-encryption') return [filled(texts.signedAround, { signer: who }), ...unchecked];
+    return [t('report.partSigned', { signer: who }), ...unchecked];
+  if (problem === 'signed-apart') return [t('report.signedApart', { signer: who })];
+  if (problem === 'around-encryption') return [t('report.signedAround', { signer: who }), ...unchecked];
   const isOther = problem === 'address-mismatch' || problem === 'gateway-not-trusted';
   const named = isOther && signer !== null ? `: ${who}` : '';
-  const result = problem === 'issuer-unavailable' ? texts.notCheckable : texts.notVerified;
-  return [`${result} ${texts.problems[problem ?? 'malformed']}${named}.`];
+  const result = problem === 'issuer-unavailable' ? t('report.notCheckable') : t('report.notVerified');
+  return [`${result} ${t(`report.problems.${problem ?? 'malformed'}`)}${named}.`];
 }
 
 /** When a signature was made means nothing when it is wrong for another reason than its time. */
@@ -260,11 +261,8 @@ const tellsOfTime = ({ problem, timeStamp }: Verdict): boolean =>
 const timeText = (atMs: number): string =>
   `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
-function timeStampText(stamp: TimeStampReport, texts: StatusTexts): string {
+function timeStampText(stamp: TimeStampReport, t: StatusTexts): string {
   const at = stamp.outcome === 'valid' ? timeText(stamp.atMs) : '';
   const authority = stamp.outcome === 'wrong' ? '' : stamp.authority;
-  return filled(texts.timeStamp[stamp.outcome], { at, authority });
+  return t(`report.timeStamp.${stamp.outcome}`, { at, authority });
 }
-
-const filled = (text: string, words: Readonly<Record<string, string>>): string =>
-  text.replace(/\{(\w+)\}/g, (_, name: string) => words[name] ?? '');

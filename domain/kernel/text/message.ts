@@ -58,6 +58,14 @@ export function createFormatter<C extends Catalogue>(catalogue: C, language: Lan
   return format;
 }
 
+/** The formatter for each language, built on first use. The types require every catalogue to have the English one's keys. */
+export function createTranslator<C extends Catalogue>(
+  catalogues: { readonly en: C } & Readonly<Record<Language, NoInfer<C>>>,
+): (language: Language) => Format<C> {
+  const formatters: Partial<Record<Language, Format<C>>> = {};
+  return (language) => (formatters[language] ??= createFormatter<C>(catalogues[language], language));
+}
+
 function entriesOf(catalogue: Catalogue, prefix: string): [code: string, template: string][] {
   return Object.entries(catalogue).flatMap(([key, value]) =>
     typeof value === 'string' ? [[prefix + key, value]] : entriesOf(value, `${prefix}${key}.`),

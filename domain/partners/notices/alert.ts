@@ -1,7 +1,7 @@
 /** What somebody reads whom a rule alerts: people, rules, time and trace id of a mail; never a word of the mail itself. Pure. */
 import type { Language } from '#domain/kernel/language.ts';
-import { ALERT_TEXTS } from './alert-texts.ts';
 import { inOwnWords, type NoticeText } from './notice-template.ts';
+import { noticeTexts } from './notice-texts.ts';
 
 export interface AlertFacts {
   readonly language: Language;
@@ -17,26 +17,26 @@ export interface AlertFacts {
 }
 
 export function alertText(facts: AlertFacts): NoticeText {
-  const texts = ALERT_TEXTS[facts.language];
+  const t = noticeTexts(facts.language);
   const recipients = facts.recipients
-    .map(({ address, rule }) => `  ${address}\n    ${texts.rule(rule)}`)
+    .map(({ address, rule }) => `  ${address}\n    ${t('ruleAlert.rule', { name: rule })}`)
     .join('\n');
-  const sender = facts.sender ?? texts.noSender;
+  const sender = facts.sender ?? t('ruleAlert.noSender');
   const time = timeOf(facts.receivedAtMs);
   const { traceId: trace } = facts;
   const paragraphs = [
-    texts.greeting,
-    `${texts.sender}\n  ${sender}`,
-    `${texts.recipients}\n${recipients}`,
-    `${texts.time}\n  ${time}`,
-    `${texts.trace}\n  ${trace}`,
-    texts.closing,
+    t('ruleAlert.greeting'),
+    `${t('ruleAlert.sender')}\n  ${sender}`,
+    `${t('ruleAlert.recipients')}\n${recipients}`,
+    `${t('ruleAlert.time')}\n  ${time}`,
+    `${t('ruleAlert.trace')}\n  ${trace}`,
+    t('ruleAlert.closing'),
   ];
-  const builtIn = { subject: texts.subject, text: paragraphs.join('\n\n') };
+  const builtIn = { subject: t('ruleAlert.subject'), text: paragraphs.join('\n\n') };
   const notice = inOwnWords(facts.own, builtIn, { recipients, sender, time, trace });
   if (!facts.pause) return notice;
   const { count, untilMs } = facts.pause;
-  return { ...notice, text: `${notice.text}\n\n${texts.pause(count, timeOf(untilMs))}` };
+  return { ...notice, text: `${notice.text}\n\n${t('ruleAlert.pause', { count, time: timeOf(untilMs) })}` };
 }
 
 const timeOf = (atMs: number): string => `${new Date(atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;

@@ -13,7 +13,7 @@ import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { endedField } from '#domain/formats/mime/tidy-field.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { CARRIER_TEXTS } from './carrier-texts.ts';
+import { noticeTexts } from '../notices/notice-texts.ts';
 
 /** Trace, people, threads, and how urgent it is. */
 const OUTSIDE = new Set([
@@ -59,15 +59,15 @@ export interface CarrierFacts {
 
 /** The whole mail in pieces, 7bit; the PDF is asked for once. */
 export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
-  const texts = CARRIER_TEXTS[facts.language];
+  const t = noticeTexts(facts.language);
   const outside = new Set([...OUTSIDE, ...facts.added]);
   const people = facts.ownCopyFor === null ? [] : PEOPLE;
   const fields = facts.header.fields
     .filter((field) => outside.has(field.key) && field.key !== 'subject' && !field.key.startsWith('content-'))
     .filter((field) => !people.includes(field.key))
     .map(endedField);
-  const general = facts.ownCopyFor === null ? texts.subject : texts.copySubject;
-  const subject = facts.subject ?? general(facts.sender);
+  const general = facts.ownCopyFor === null ? 'subject' : 'copySubject';
+  const subject = facts.subject ?? t(`pdfCarrier.${general}`, { sender: facts.sender });
   const outer = Buffer.concat([
     ...fields,
     ...(facts.ownCopyFor === null
@@ -76,7 +76,7 @@ export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
     textField('Subject', subject),
     structuredField('MIME-Version', '1.0'),
   ]);
-  const parts = [textPart(facts), pdfPart(texts.fileName, facts.pdf)];
+  const parts = [textPart(facts), pdfPart(t('pdfCarrier.fileName'), facts.pdf)];
   return multipart(outer, 'multipart/mixed', facts.boundary, parts);
 }
 
@@ -87,15 +87,17 @@ export function carrierText({
   mailText,
   button,
 }: Pick<CarrierFacts, 'language' | 'sender' | 'mailText' | 'button'>): string {
-  const texts = CARRIER_TEXTS[language];
-  const paragraphs = [mailText, texts.text(sender), texts.button[button ?? 'none']];
+  const t = noticeTexts(language);
+  const paragraphs = [mailText, t('pdfCarrier.text', { sender }), t(`pdfCarrier.button.${button ?? 'none'}`)];
   return paragraphs.filter((paragraph) => paragraph !== '').join('\n\n');
 }
 
 function textPart(facts: CarrierFacts): Iterable<Uint8Array> {
   const { language } = facts;
   const text =
-    facts.ownCopyFor === null ? carrierText(facts) : CARRIER_TEXTS[language].copyText(facts.sender);
+    facts.ownCopyFor === null
+      ? carrierText(facts)
+      : noticeTexts(language)('pdfCarrier.copyText', { sender: facts.sender });
   const fields = Buffer.concat([
     structuredField('Content-Type', 'text/plain; charset=utf-8'),
     structuredField('Content-Language', language),

@@ -2,6 +2,7 @@
  * A mail's Date field in the reader's words, on the sender's clock.
  */
 
+import { localeOf } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { PdfLanguage } from './template.ts';
 
@@ -42,7 +43,7 @@ export function inWords(ms: number, language: PdfLanguage): string {
   let format = formats.get(language);
   if (format === undefined) {
     const options = { dateStyle: 'long', timeStyle: 'short', timeZone: 'UTC' } as const;
-    format = new Intl.DateTimeFormat(language === 'en' ? 'en-GB' : language, options);
+    format = new Intl.DateTimeFormat(localeOf(language), options);
     formats.set(language, format);
   }
   return format.format(new Date(ms));
@@ -50,7 +51,7 @@ export function inWords(ms: number, language: PdfLanguage): string {
 
 /** A day of UTC. */
 export const dayInWords = (ms: number, language: PdfLanguage): string =>
-  new Intl.DateTimeFormat(language === 'en' ? 'en-GB' : language, {
+  new Intl.DateTimeFormat(localeOf(language), {
     dateStyle: 'long',
     timeZone: 'UTC',
   }).format(ms);
@@ -62,7 +63,7 @@ export function rangeInWords(
   isWholeDays: boolean,
   language: PdfLanguage,
 ): string {
-  const format = new Intl.DateTimeFormat(language === 'en' ? 'en-GB' : language, {
+  const format = new Intl.DateTimeFormat(localeOf(language), {
     ...{ weekday: 'long', day: 'numeric', month: 'long', year: 'numeric', timeZone: 'UTC' },
     ...(isWholeDays ? {} : { hour: '2-digit', minute: '2-digit' }),
   });

@@ -6,10 +6,9 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { noticeTexts } from '../notices/notice-texts.ts';
 import { dayInWords } from './date-words.ts';
-import { NOTICE_TEXTS } from './notice-texts.ts';
 import { type PasswordProblem, spokenDigits } from './password-form.ts';
-import { TAKE_BACK_TEXTS } from './take-back-words.ts';
 
 /** `files`: the password for attachments that went by webmail, apart from the mail. */
 export type RecipientOutcome = Outcome & { readonly files?: NoticePassword };
@@ -46,56 +45,68 @@ export interface SenderNotice {
 }
 
 export function senderNotice(notice: SenderNotice): { fromName: string; subject: string; text: string } {
-  const texts = NOTICE_TEXTS[notice.language];
-  const about = shortened(notice.subject);
-  const { ofPdfs, ofMailboxes } = toldPasswords(notice);
-  const told = ofPdfs.length + ofMailboxes.length > 0;
-  const lines = notice.recipients.map(
-    ({ address, outcome }) =>
-      `${address}\n    ${outcomeText(notice.language, outcome)}${filesText(notice.language, outcome)}`,
-  );
+  const { language, writtenAt: date } = notice;
+  const t = noticeTexts(language);
+  const subject = shortened(notice.subject);
+  const { ofPdfs, ofMailboxes } = disclosedPasswords(notice);
+  const hasPasswords = ofPdfs.length + ofMailboxes.length > 0;
   const recipients = [
-    lines.join('\n\n'),
-    ...(told ? [howToTell(texts, ofPdfs, ofMailboxes)] : []),
-    ...(ofPdfs.some(({ isRenewed }) => isRenewed) ? [texts.renewed] : []),
-    ...(ofMailboxes.some(({ isRenewed }) => isRenewed) ? [texts.renewedMailbox] : []),
-    ...(notice.stated ? [texts.statedRefused[notice.stated]] : []),
-    ...(notice.canTakeBack ? [TAKE_BACK_TEXTS[notice.language]] : []),
+    notice.recipients.map(({ address, outcome }) => recipientText(language, address, outcome)).join('\n\n'),
+    ...(hasPasswords ? [passwordInstructions(language, ofPdfs, ofMailboxes)] : []),
+    ...(ofPdfs.some(({ isRenewed }) => isRenewed) ? [t('sender.renewed')] : []),
+    ...(ofMailboxes.some(({ isRenewed }) => isRenewed) ? [t('sender.renewedMailbox')] : []),
+    ...(notice.stated ? [t(`sender.subjectPasswordRejected.${notice.stated}`)] : []),
+    ...(notice.canTakeBack ? [t('sender.recallHint')] : []),
   ].join('\n\n');
-  const greeting = texts.greeting(about === '' ? '' : texts.named(about), notice.writtenAt);
-  const title = told ? texts.passwordSubject : isAnyEncrypted(notice) ? texts.subject : texts.plainSubject;
+  const quotedSubject = subject === '' ? '' : t('quotedSubject', { subject });
+  const greeting = t('sender.greeting', { quotedSubject, date });
+  const title = t(
+    hasPasswords
+      ? 'sender.passwordSubject'
+      : isAnyEncrypted(notice)
+        ? 'sender.subject'
+        : 'sender.plainSubject',
+  );
   const builtIn = {
-    subject: about === '' ? title : `${title}${notice.language === 'fr' ? ' : ' : ': '}${about}`,
-    text: [greeting, recipients, ...(notice.canTakeBack ? [] : [texts.closing])].join('\n\n'),
+    subject: subject === '' ? title : t('subjectLine', { title, subject }),
+    // The closing asks the sender not to reply, which would contradict the hint on recalling.
+    text: [greeting, recipients, ...(notice.canTakeBack ? [] : [t('sender.closing')])].join('\n\n'),
   };
-  const values = { recipients, subject: about, date: notice.writtenAt };
-  return { fromName: texts.senderName, ...inOwnWords(notice.own, builtIn, values) };
+  return {
+    fromName: t('sender.fromName'),
+    ...inOwnWords(notice.own, builtIn, { recipients, subject, date }),
+  };
 }
 
-type Told = Extract<NoticePassword, { kind: 'told' }>;
+type Disclosed = Extract<NoticePassword, { kind: 'told' }>;
 
-function toldPasswords({ recipients }: SenderNotice): { ofPdfs: Told[]; ofMailboxes: Told[] } {
-  const isTold = (password: NoticePassword | undefined): password is Told => password?.kind === 'told';
-  const of = (wanted: 'pdf' | 'webmail'): NoticePassword[] =>
-    recipients.flatMap(({ outcome }) => (outcome.kind === wanted ? [outcome.password] : []));
+function disclosedPasswords({ recipients }: SenderNotice): { ofPdfs: Disclosed[]; ofMailboxes: Disclosed[] } {
+  const isDisclosed = (password: NoticePassword | undefined): password is Disclosed =>
+    password?.kind === 'told';
+  const of = (kind: 'pdf' | 'webmail'): NoticePassword[] =>
+    recipients.flatMap(({ outcome }) => (outcome.kind === kind ? [outcome.password] : []));
   const ofFiles = recipients.map(({ outcome }) => outcome.files);
-  return { ofPdfs: of('pdf').filter(isTold), ofMailboxes: [...of('webmail'), ...ofFiles].filter(isTold) };
+  return {
+    ofPdfs: of('pdf').filter(isDisclosed),
+    ofMailboxes: [...of('webmail'), ...ofFiles].filter(isDisclosed),
+  };
 }
 
-function howToTell(
-  texts: (typeof NOTICE_TEXTS)[Language],
-  ofPdfs: readonly Told[],
-  ofMailboxes: readonly Told[],
+function passwordInstructions(
+  language: Language,
+  ofPdfs: readonly Disclosed[],
+  ofMailboxes: readonly Disclosed[],
 ): string {
-  const isDigits = ({ text }: Told): boolean => spokenDigits(text) !== null;
-  // A mailbox takes capital letters and spaces as they come.
+  const t = noticeTexts(language);
+  const isDigits = ({ text }: Disclosed): boolean => spokenDigits(text) !== null;
+  // Webmail ignores case and spaces in a generated password; a PDF reader does not.
   const mustBeExact = !ofPdfs.every(isDigits);
   const areDigits = [...ofPdfs, ...ofMailboxes].every(isDigits);
   return [
-    texts.howToTell,
-    ...(ofPdfs.length > 0 ? [texts.worksOn] : []),
-    ...(mustBeExact ? [texts.howToEnter] : areDigits ? [texts.howToEnterDigits] : []),
-    ...(ofMailboxes.length > 0 ? [texts.worksOnce] : []),
+    t('sender.sharePassword'),
+    ...(ofPdfs.length > 0 ? [t('sender.passwordReused')] : []),
+    ...(mustBeExact ? [t('sender.enterExactly')] : areDigits ? [t('sender.enterDigits')] : []),
+    ...(ofMailboxes.length > 0 ? [t('sender.passwordTemporary')] : []),
   ].join(' ');
 }
 
@@ -104,40 +115,28 @@ const isAnyEncrypted = ({ recipients }: SenderNotice): boolean =>
     ['pdf', 'webmail', 'smime', 'openpgp', 'registration', 'waiting'].includes(kind),
   );
 
-function outcomeText(language: Language, outcome: RecipientOutcome): string {
-  const texts = NOTICE_TEXTS[language];
-  switch (outcome.kind) {
-    case 'pdf':
-    case 'webmail':
-      return `${texts[outcome.kind]} ${passwordText(texts, outcome.password)}`;
-    case 'registration':
-      return texts.registration(dayInWords(outcome.until, language));
-    case 'smime':
-    case 'openpgp':
-    case 'clear':
-      return outcome.isSigned ? `${texts.ends[outcome.kind]} ${texts.signed}` : texts.ends[outcome.kind];
-    case 'inside':
-    case 'returned':
-    case 'held':
-    case 'deleted':
-    case 'waiting':
-      return texts.ends[outcome.kind];
-  }
+function recipientText(language: Language, address: string, outcome: RecipientOutcome): string {
+  const { files } = outcome;
+  const linked = files ? [`${noticeTexts(language)('sender.files')} ${passwordText(language, files)}`] : [];
+  return [address, outcomeText(language, outcome), ...linked].join('\n    ');
 }
 
-const filesText = (language: Language, { files }: RecipientOutcome): string => {
-  const texts = NOTICE_TEXTS[language];
-  return files ? `\n    ${texts.files} ${passwordText(texts, files)}` : '';
-};
+function outcomeText(language: Language, outcome: RecipientOutcome): string {
+  const t = noticeTexts(language);
+  if (outcome.kind === 'pdf' || outcome.kind === 'webmail')
+    return `${t(`sender.${outcome.kind}`)} ${passwordText(language, outcome.password)}`;
+  if (outcome.kind === 'registration')
+    return t('sender.registration', { until: dayInWords(outcome.until, language) });
+  const text = t(`sender.outcomes.${outcome.kind}`);
+  return 'isSigned' in outcome && outcome.isSigned ? `${text} ${t('sender.signed')}` : text;
+}
 
-const passwordText = (texts: (typeof NOTICE_TEXTS)[Language], password: NoticePassword): string =>
-  password.kind === 'told'
-    ? `${texts.password(password.text)}${readOut(texts, password.text)}`
-    : texts.passwordIs[password.kind];
-
-function readOut(texts: (typeof NOTICE_TEXTS)[Language], password: string): string {
-  const spoken = spokenDigits(password);
-  return spoken === null ? '' : `\n    ${texts.readOut(spoken)}`;
+function passwordText(language: Language, password: NoticePassword): string {
+  const t = noticeTexts(language);
+  if (password.kind !== 'told') return t(`sender.passwordIs.${password.kind}`);
+  const text = t('sender.password', { password: password.text });
+  const spoken = spokenDigits(password.text);
+  return spoken === null ? text : `${text}\n    ${t('sender.readOut', { spoken })}`;
 }
 
 /** Longer ones are found by their beginning. */

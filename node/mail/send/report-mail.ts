@@ -4,42 +4,17 @@
  * Who is inside reads what the next hop said; who is outside reads a general text, without names of our servers, and of
  * a mail that may have been opened here only its id and date.
  */
+
 import { createHash } from 'node:crypto';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/dsn.ts';
-import { reportLanguages } from '#domain/mail/report-texts.ts';
+import { reportLanguages, translations } from '#domain/mail/report-texts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
 import type { ComposeReport, Report, ReportedRecipient } from './reports.ts';
 
-const GENERAL_TEXTS: Record<Report['kind'], Record<Language, string>> = {
-  failed: {
-    en: 'The message could not be delivered',
-    de: 'Die Nachricht konnte nicht zugestellt werden',
-    nl: 'Het bericht kon niet worden bezorgd',
-    fr: 'Le message n’a pas pu être remis',
-  },
-  delayed: {
-    en: 'The message could not be delivered yet',
-    de: 'Die Nachricht konnte noch nicht zugestellt werden',
-    nl: 'Het bericht kon nog niet worden bezorgd',
-    fr: 'Le message n’a pas encore pu être remis',
-  },
-  relayed: {
-    en: 'The message was passed on',
-    de: 'Die Nachricht wurde weitergegeben',
-    nl: 'Het bericht werd doorgegeven',
-    fr: 'Le message a été transmis',
-  },
-};
-
 /** For a message that an operator bounces before its first delivery attempt. The trace has the English text. */
-export const CANCELLED_TEXTS: Record<Language, string> = {
-  en: 'An administrator cancelled the delivery of this message.',
-  de: 'Ein Administrator hat die Zustellung dieser Nachricht abgebrochen.',
-  nl: 'Een beheerder heeft de bezorging van dit bericht geannuleerd.',
-  fr: 'Un administrateur a annulé la remise de ce message.',
-};
+export const CANCELLED_TEXTS = translations('cancelled');
 
 export function reportMailBy(hostname: string): ComposeReport {
   return (report, serial, original) => {
@@ -85,7 +60,7 @@ function dsnRecipient(report: Report, entry: ReportedRecipient, toOutside: boole
     address: recipient.knownAs ?? recipient.address,
     orcpt: recipient.orcpt ?? null,
     status: answer.status,
-    text: isGeneral ? GENERAL_TEXTS[report.kind] : text,
+    text: isGeneral ? translations(`summaries.${report.kind}`) : text,
     ...(!isGeneral && answer.remote && nextHop !== '' ? { remote: { mta: host, reply: answer.text } } : {}),
     ...(report.retryUntilMs === null ? {} : { retryUntilMs: report.retryUntilMs }),
   };

@@ -5,8 +5,8 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { carrierText } from '#domain/partners/pdf/carrier-mail.ts';
-import { CARRIER_TEXTS, INVITATION_TEXTS } from '#domain/partners/pdf/carrier-texts.ts';
 import { dateInWords, dayInWords, inWords } from '#domain/partners/pdf/date-words.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
@@ -53,7 +53,7 @@ export function templatePreview(given: PreviewRequest, nowMs: number): TemplateP
     case 'mail': {
       const { mailText } = template.texts[language];
       const text = carrierText({ language, sender, mailText, button: 'answer' });
-      return { kind: 'text', subject: CARRIER_TEXTS[language].subject(sender), text };
+      return { kind: 'text', subject: noticeTexts(language)('pdfCarrier.subject', { sender }), text };
     }
     case 'notice': {
       const password = { kind: 'told', text: SAMPLE_PASSWORD, isRenewed: false } as const;
@@ -64,10 +64,14 @@ export function templatePreview(given: PreviewRequest, nowMs: number): TemplateP
       return { kind: 'text', subject: notice.subject, text: notice.text };
     }
     case 'invitation': {
-      const texts = INVITATION_TEXTS[language];
+      const t = noticeTexts(language);
       const until = dayInWords(nowMs + 14 * DAY_MS, language);
       const link = `https://portal.${request.domain}/register/…`;
-      return { kind: 'text', subject: texts.subject(sender), text: texts.text(sender, link, until) };
+      return {
+        kind: 'text',
+        subject: t('pdfInvitation.subject', { sender }),
+        text: t('pdfInvitation.text', { sender, link, until }),
+      };
     }
   }
 }

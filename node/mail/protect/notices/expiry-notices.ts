@@ -6,8 +6,8 @@
 import { existsSync } from 'node:fs';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { ENDING_NOTICE_STREAM, endingNoticeDecider } from '#domain/pki/certificates/ending-notice.ts';
-import { ENDING_TEXTS, OWNER_TEXTS } from '#domain/pki/certificates/ending-texts.ts';
 import {
   OWNER_NOTICE_STREAM,
   OWNER_STAGES,
@@ -87,7 +87,7 @@ async function send(
   yours: readonly EndingRow[],
   partners: readonly EndingRow[],
 ): Promise<void> {
-  const texts = ENDING_TEXTS[ports.models.people.domainOf(to)?.settings.language ?? 'en'];
+  const t = noticeTexts(ports.models.people.domainOf(to)?.settings.language ?? 'en');
   const part = (title: string, rows: readonly EndingRow[]): string[] => {
     const lines = rows
       .slice(0, SHOWN_MAX)
@@ -96,8 +96,12 @@ async function send(
   };
   await sendEndingMail(ports, {
     to,
-    subject: texts.subject(yours.length + partners.length),
-    lines: [...part(texts.yours, yours), ...part(texts.partners, partners), texts.where],
+    subject: t('expiryReport.subject', { count: yours.length + partners.length }),
+    lines: [
+      ...part(t('expiryReport.own'), yours),
+      ...part(t('expiryReport.partners'), partners),
+      t('expiryReport.action'),
+    ],
   });
 }
 
@@ -175,11 +179,15 @@ function thingOf({ id, name, endsAtMs }: EndingRow, atMs: number): OwnerThing[] 
 }
 
 function mailTo(owner: string, things: readonly OwnerThing[], { people }: ReadModels): EndingMail {
-  const texts = OWNER_TEXTS[people.domainOf(owner)?.settings.language ?? 'en'];
+  const t = noticeTexts(people.domainOf(owner)?.settings.language ?? 'en');
   const lines = things.map(({ thing, endsAt }) => {
     const [kind = '', fingerprint = ''] = thing.split('/');
-    const name = kind === 'openpgp' ? texts.key : texts.certificate;
+    const name = kind === 'openpgp' ? t('expiryWarning.key') : t('expiryWarning.certificate');
     return `${new Date(endsAt).toISOString().slice(0, 10)}  ${name}, ${fingerprint.slice(0, 16)}`;
   });
-  return { to: owner, subject: texts.subject, lines: [texts.what, '', ...lines, '', texts.next] };
+  return {
+    to: owner,
+    subject: t('expiryWarning.subject'),
+    lines: [t('expiryWarning.intro'), '', ...lines, '', t('expiryWarning.action')],
+  };
 }

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
-import { CODE_TEXTS } from '#domain/partners/pdf/code-texts.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
@@ -49,7 +49,7 @@ export async function sendCode(
 ): Promise<string> {
   const code = String(randomInt(10 ** CODE_DIGITS)).padStart(CODE_DIGITS, '0');
   const nowMs = parts.nowMs();
-  const { subject, text } = CODE_TEXTS[language];
+  const t = noticeTexts(language);
   const { writer, recipient } = session;
   const id = digestOf(code, session).toString('base64url');
   await parts.write({
@@ -63,8 +63,11 @@ export async function sendCode(
       buildNotice({
         from: writer, // A partner knows nobody else here.
         to: recipient,
-        subject,
-        text: text(`${code.slice(0, 4)} ${code.slice(4)}`, GOOD_FOR_MINUTES),
+        subject: t('code.portal.subject'),
+        text: t('code.portal.text', {
+          code: `${code.slice(0, 4)} ${code.slice(4)}`,
+          minutes: GOOD_FOR_MINUTES,
+        }),
         nowMs,
         messageId,
         kind: 'auto-generated',

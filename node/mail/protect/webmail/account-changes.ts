@@ -13,7 +13,7 @@ import {
   invitationMail,
   newPasswordMail,
   secondRemovedMail,
-} from '#domain/partners/webmail/account-mails.ts';
+} from '#domain/partners/webmail/notices.ts';
 import {
   type WebmailAccount,
   type WebmailAccountCommand,

@@ -9,7 +9,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
-import { ownKeyNotice } from '#domain/partners/webmail/own-key-notice.ts';
+import { ownKeyNotice } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { KEY_FILE_BYTES_MAX, type WrittenHeader } from '#domain/partners/webmail/written.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';

@@ -6,7 +6,7 @@
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { mailboxNewsDecider, mailboxNewsStream } from '#domain/partners/webmail/mailbox-news.ts';
-import { mailboxReminder } from '#domain/partners/webmail/mailbox-reminders.ts';
+import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { AboutLetter } from '#node/partners/webmail/protocol/about-letter.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';

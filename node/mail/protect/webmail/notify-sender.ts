@@ -8,7 +8,7 @@ import { buildNotice } from '#domain/mail/notice.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
 import type { LetterCommand, LetterFate, ToldOfLetter } from '#domain/partners/webmail/letter-fate.ts';
 import { letterDecider, letterStream } from '#domain/partners/webmail/letter-fate.ts';
-import { type LetterNews, letterNotice } from '#domain/partners/webmail/letter-notices.ts';
+import { type LetterNews, letterNotice } from '#domain/partners/webmail/notices.ts';
 import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 import type { AboutLetter } from '#node/partners/webmail/protocol/about-letter.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';

@@ -3,7 +3,7 @@
  * forgotten: the gateways were away, and its reader has signed in anew.
  */
 import { buildNotice } from '#domain/mail/notice.ts';
-import { WEBMAIL_CODE_TEXTS } from '#domain/partners/webmail/code-mail.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { CODE_MINUTES, type Note } from '#node/partners/webmail/protocol/notes.ts';
 import type { SenderPorts } from './notify-sender.ts';
@@ -19,15 +19,22 @@ export async function mailCode(
   const [domain = ''] = [...models.people.domains()].map((one) => one.domain).sort();
   // A partner knows nobody else here; and every domain has a postmaster (RFC 5321 §4.5.1).
   const from = sender === '' ? `postmaster@${domain}` : sender;
-  const { subject, text } = WEBMAIL_CODE_TEXTS[language];
+  const t = noticeTexts(language);
   await write({
     id: `webmail code ${mailbox} ${atMs}`,
     spoolId: `${node}.0.webmail-code`,
     ...{ kind: 'notice', sender: null, to, zone: 'outside', expiresAtMs },
     pieces: (messageId) =>
       buildNotice({
-        ...{ from, to, subject, messageId, kind: 'auto-generated', nowMs: nowMs() },
-        text: text(`${code.slice(0, 4)} ${code.slice(4)}`, CODE_MINUTES),
+        ...{
+          from,
+          to,
+          subject: t('code.webmail.subject'),
+          messageId,
+          kind: 'auto-generated',
+          nowMs: nowMs(),
+        },
+        text: t('code.webmail.text', { code: `${code.slice(0, 4)} ${code.slice(4)}`, minutes: CODE_MINUTES }),
       }),
   });
 }

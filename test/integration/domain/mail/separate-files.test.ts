@@ -5,7 +5,7 @@ import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
-import { linkedFilesWord } from '#domain/partners/webmail/linked-files.ts';
+import { linkedFilesWord } from '#domain/partners/webmail/notices.ts';
 import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import { readByPython } from '../../../support/mail-reader.ts';
 

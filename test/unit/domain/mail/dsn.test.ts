@@ -8,8 +8,8 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/dsn.ts';
-import { FAILURE_TEXTS } from '#domain/mail/failure-texts.ts';
 import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
+import { translations } from '#domain/mail/report-texts.ts';
 import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/formats/mime/fixture.ts';
 
 const original = parsed(fixture('outlook-mixed.eml')).header;
@@ -97,7 +97,7 @@ describe('a delivery report', () => {
       ['sender-key-missing', /must be signed/, /muss signiert werden/],
       ['message-too-large', /is too large/, /ist zu groß/],
     ] as const) {
-      const recipients = [{ ...recipient, status: '5.7.3', text: FAILURE_TEXTS[failure] }];
+      const recipients = [{ ...recipient, status: '5.7.3', text: translations(`failures.${failure}`) }];
       const text = part(report({ recipients, languages: ['de', 'en'] }), 0);
       const [german = '', rest = ''] = text.split('This is the mail gateway.');
       assert.match(german, other);

@@ -10,9 +10,12 @@ import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import { hasOurStatus, statusEdits } from '#domain/mail/status.ts';
-import { STATUS_TEXTS } from '#domain/mail/status-texts.ts';
 import { SUBJECT_TAGS } from '#domain/mail/subject-tags.ts';
 import { NO_PROTECTION, type SignatureProblem, type Verdict } from '#domain/mail/verdict.ts';
+import de from '#locales/de/status.json' with { type: 'json' };
+import en from '#locales/en/status.json' with { type: 'json' };
+import fr from '#locales/fr/status.json' with { type: 'json' };
+import nl from '#locales/nl/status.json' with { type: 'json' };
 import { cpuMs } from '../../../support/cpu-clock.ts';
 import {
   bytesOf,
@@ -128,7 +131,7 @@ describe('our status', () => {
       await report(unsigned, 'en'),
       'The message was encrypted. Its encryption does not protect against changes. The message is not signed.',
     );
-    for (const texts of Object.values(STATUS_TEXTS)) {
+    for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
       for (const problem of Object.keys(texts.problems)) {
         const header = parsed(
           await stamped(

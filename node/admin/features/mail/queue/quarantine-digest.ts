@@ -12,7 +12,7 @@ import {
   isDigestDue,
   type WallTime,
 } from '#domain/mail/held-digest.ts';
-import { HELD_DIGEST_TEXTS } from '#domain/mail/held-digest-texts.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import { sendEndingMail } from '#node/mail/protect/notices/internal-notice.ts';
@@ -94,18 +94,18 @@ async function tell(
   if (done.kind === 'refused' || done.events.length === 0) return; // Another gateway tells it.
   for (const to of settings.to) {
     const language = parts.models.people.domainOf(to)?.settings.language ?? 'en';
-    const subject = HELD_DIGEST_TEXTS[language].subject(held.total);
+    const subject = noticeTexts(language)('quarantineDigest.subject', { count: held.total });
     await sendEndingMail(parts, { to, subject, lines: digestLines(held, language, settings.zone) });
   }
 }
 
 /** Addresses, rule and time of each; never a subject. */
 function digestLines(held: HeldEverywhere, language: Language, zone: string): string[] {
-  const texts = HELD_DIGEST_TEXTS[language];
+  const t = noticeTexts(language);
   const lines: string[] = [];
   for (const { kind, mails } of held.kinds) {
     const rows = held.rows.filter((row) => row.kind === kind).slice(0, SHOWN_MAX);
-    lines.push(texts.kinds[kind]);
+    lines.push(t(`quarantineDigest.kinds.${kind}`));
     for (const { heldAtMs, sender, recipients, rule, gateway } of rows) {
       const { day, time } = wallTime(heldAtMs, zone);
       const [first = '', ...others] = recipients;
@@ -113,9 +113,10 @@ function digestLines(held: HeldEverywhere, language: Language, zone: string): st
       const more = [rule ?? '', gateway].filter((text) => text !== '').join(', ');
       lines.push(`  ${day} ${time}  ${sender || '<>'} → ${to}${more === '' ? '' : ` (${more})`}`);
     }
-    if (mails > rows.length) lines.push(`  ${texts.more(mails - rows.length)}`);
+    if (mails > rows.length) lines.push(`  ${t('quarantineDigest.more', { count: mails - rows.length })}`);
     lines.push('');
   }
-  if (held.silent.length > 0) lines.push(texts.silent, `  ${held.silent.join(', ')}`, '');
-  return [...lines, texts.where];
+  if (held.silent.length > 0)
+    lines.push(t('quarantineDigest.unreachable'), `  ${held.silent.join(', ')}`, '');
+  return [...lines, t('quarantineDigest.action')];
 }

@@ -3,7 +3,7 @@
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { bodyNotice } from '#domain/mail/body-notice.ts';
 import { reportText } from '#domain/mail/dsn.ts';
-import { FAILURE_TEXTS } from '#domain/mail/failure-texts.ts';
+import { translations } from '#domain/mail/report-texts.ts';
 import { statusReport } from '#domain/mail/status.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
@@ -54,7 +54,7 @@ export function noticePreview(
     case 'failed':
     case 'delayed':
     case 'relayed': {
-      const text = kind === 'returned' ? FAILURE_TEXTS['recipient-key-missing'] : '…';
+      const text = kind === 'returned' ? translations('failures.recipient-key-missing') : '…';
       const status = { returned: '5.7.3', failed: '5.1.1', delayed: '4.4.1', relayed: '2.0.0' }[kind];
       const recipients = [{ address: PARTNER, text, status }];
       return reportText({ kind: kind === 'returned' ? 'failed' : kind, language, about, recipients, own });

@@ -4,9 +4,8 @@ import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { enhancedCode } from '#domain/kernel/outcome.ts';
 import { buildDsn } from '#domain/mail/dsn.ts';
-import { FAILURE_TEXTS } from '#domain/mail/failure-texts.ts';
 import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
-import { reportLanguages } from '#domain/mail/report-texts.ts';
+import { reportLanguages, translations } from '#domain/mail/report-texts.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import { writtenIn } from '#domain/mail/written-in.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
@@ -65,7 +64,7 @@ export function returnReport(mail: ReturnedMail, ports: Pick<LinePorts, 'setting
       address: asKnown(r.recipient, mail, ports).knownAs ?? r.recipient.address,
       orcpt: r.recipient.orcpt ?? null,
       status: enhancedCode(r.failure),
-      text: r.text || FAILURE_TEXTS[r.failure],
+      text: r.text || translations(`failures.${r.failure}`),
     })),
   });
   // With its recipients: a second run may return the mail for more of them, and that report must not pass for this one.

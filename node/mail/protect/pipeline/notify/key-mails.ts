@@ -6,11 +6,11 @@ import { createHash } from 'node:crypto';
 import { withFiles } from '#domain/formats/mime/attach-files.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
-import { KEY_MAIL_TEXTS } from '#domain/mail/key-mail-texts.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { reportLanguages } from '#domain/mail/report-texts.ts';
 import type { OutgoingNotice } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
@@ -37,8 +37,10 @@ export async function keyMails(
     const text = buildNotice({
       from: owner,
       to: recipient,
-      subject: KEY_MAIL_TEXTS[languages[0] ?? 'en'].subject(owner),
-      text: languages.map((language) => KEY_MAIL_TEXTS[language].text(owner)).join('\n\n--\n\n'),
+      subject: noticeTexts(languages[0] ?? 'en')('publicKeys.subject', { owner }),
+      text: languages
+        .map((language) => noticeTexts(language)('publicKeys.text', { owner }))
+        .join('\n\n--\n\n'),
       nowMs: mail.header.session.receivedAtMs,
       messageId: `<${id}@${settings.hostname}>`, // The same on a second run.
       kind: 'auto-generated',

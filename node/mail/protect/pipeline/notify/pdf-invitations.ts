@@ -4,7 +4,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { answerableFor } from '#domain/mail/answerable.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import type { OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
-import { INVITATION_TEXTS } from '#domain/partners/pdf/carrier-texts.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { dayInWords } from '#domain/partners/pdf/date-words.ts';
 import { type LinePorts, noticeId } from '../contracts/ports.ts';
 import type { PdfPassed } from '../contracts/rewritten-mail.ts';
@@ -59,13 +59,14 @@ export function invitationMail(facts: {
   readonly nowMs: number;
   readonly messageId: string;
 }): Uint8Array[] {
-  const texts = INVITATION_TEXTS[facts.language];
+  const { sender, link } = facts;
+  const t = noticeTexts(facts.language);
   const until = dayInWords(facts.untilMs, facts.language);
   return buildNotice({
     from: facts.sender,
     to: facts.recipient,
-    subject: (facts.reminder ? texts.reminder : texts.subject)(facts.sender),
-    text: texts.text(facts.sender, facts.link, until),
+    subject: t(facts.reminder ? 'pdfInvitation.reminder' : 'pdfInvitation.subject', { sender }),
+    text: t('pdfInvitation.text', { sender, link, until }),
     nowMs: facts.nowMs,
     messageId: facts.messageId,
     kind: 'auto-generated',

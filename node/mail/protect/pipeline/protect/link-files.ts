@@ -7,7 +7,7 @@ import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
-import { linkedFilesWord } from '#domain/partners/webmail/linked-files.ts';
+import { linkedFilesWord } from '#domain/partners/webmail/notices.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';

@@ -13,8 +13,8 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf } from '#domain/formats/mime/tree.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import { STATUS_TEXTS } from '#domain/mail/status-texts.ts';
 import { UNPROTECTED } from '#domain/policy/plan.ts';
+import status from '#locales/en/status.json' with { type: 'json' };
 import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
 import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
@@ -108,7 +108,7 @@ interface Built {
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const latin1 = (octets: Uint8Array): string => Buffer.from(octets).toString('latin1');
-const { converted } = STATUS_TEXTS.en;
+const { converted } = status.report;
 const has = (parts: readonly Part[], wanted: Partial<Part>): boolean =>
   parts.some((part) => Object.entries(wanted).every(([key, value]) => part[key as keyof Part] === value));
 

@@ -4,7 +4,10 @@ import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { entitiesOf } from '#domain/formats/mime/tree.ts';
-import { STATUS_TEXTS } from '#domain/mail/status-texts.ts';
+import de from '#locales/de/status.json' with { type: 'json' };
+import en from '#locales/en/status.json' with { type: 'json' };
+import fr from '#locales/fr/status.json' with { type: 'json' };
+import nl from '#locales/nl/status.json' with { type: 'json' };
 import {
   bob,
   clearSigned,
@@ -427,7 +430,7 @@ describe('what stays closed is told, with the reason', () => {
   }
 
   it('in every language', () => {
-    for (const { left, whyLeft } of Object.values(STATUS_TEXTS)) {
+    for (const { left, whyLeft } of [en, de, nl, fr].map(({ report }) => report)) {
       assert.equal(new Set([...Object.values(left), ...Object.values(whyLeft)]).size, 7);
     }
   });

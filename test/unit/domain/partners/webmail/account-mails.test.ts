@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import {
+  announcement,
   invitationMail,
   newPasswordMail,
   secondRemovedMail,
-} from '#domain/partners/webmail/account-mails.ts';
-import { announcement } from '#domain/partners/webmail/announcement.ts';
+} from '#domain/partners/webmail/notices.ts';
 
 const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
 const alice = 'alice@example.org';

@@ -1,0 +1,187 @@
+/**
+ * The notices about webmail. Those for a recipient name the sender and say nothing about the content of a message.
+ */
+import type { Language } from '#domain/kernel/language.ts';
+import { isolated } from '#domain/kernel/text/direction.ts';
+import { noticeTexts } from '../notices/notice-texts.ts';
+import { dayInWords, inWords, sizeInWords } from '../pdf/date-words.ts';
+
+export interface AccountMail {
+  readonly subject: string;
+  readonly text: string;
+}
+
+/** `own`: the recipient already knows it. `separately`: it comes from a messenger or an operator. Otherwise, who passes it on. */
+export type KnownPassword = 'own' | 'separately' | { readonly toldBy: string };
+
+/** Asks the recipient to choose a password. Until then, `link` opens the mailbox. */
+export function invitationMail(
+  language: Language,
+  facts: {
+    readonly sender: string;
+    readonly link: string;
+    readonly address: string;
+    readonly untilMs: number;
+    readonly isReminder: boolean;
+  },
+): AccountMail {
+  const t = noticeTexts(language);
+  const { sender, link, address, untilMs, isReminder } = facts;
+  return {
+    subject: t(isReminder ? 'webmailAccount.reminderSubject' : 'webmailAccount.invitationSubject', {
+      sender,
+    }),
+    text: t('webmailAccount.invitation', { sender, link, address, until: dayInWords(untilMs, language) }),
+  };
+}
+
+/** `sender` is a contact whom the recipient knows. */
+export function newPasswordMail(
+  language: Language,
+  facts: {
+    readonly sender: string;
+    readonly url: string;
+    readonly password: Exclude<KnownPassword, 'own'>;
+    /** Two-factor authentication was removed as well. */
+    readonly withoutSecond: boolean;
+  },
+): AccountMail {
+  const t = noticeTexts(language);
+  const { sender, url, password, withoutSecond } = facts;
+  const paragraphs = [
+    t('webmailAccount.newPassword', { url }),
+    password === 'separately'
+      ? t('webmailAccount.passwordSeparately')
+      : t('webmailAccount.passwordFromSender', { sender: password.toldBy }),
+    ...(withoutSecond ? [t('webmailAccount.twoFactorRemoved')] : []),
+    t('webmailAccount.unexpected', { sender }),
+  ];
+  return { subject: t('webmailAccount.newPasswordSubject'), text: paragraphs.join('\n\n') };
+}
+
+/** `sender` is a contact whom the recipient knows. */
+export function secondRemovedMail(
+  language: Language,
+  { sender, url }: { readonly sender: string; readonly url: string },
+): AccountMail {
+  const t = noticeTexts(language);
+  const paragraphs = [t('webmailAccount.twoFactorRemoved'), url, t('webmailAccount.unexpected', { sender })];
+  return { subject: t('webmailAccount.twoFactorRemovedSubject'), text: paragraphs.join('\n\n') };
+}
+
+/** Announces a new message in the mailbox. */
+export function announcement(
+  language: Language,
+  facts: {
+    readonly sender: string;
+    readonly link: string;
+    readonly address: string;
+    readonly password: KnownPassword;
+  },
+): AccountMail {
+  const t = noticeTexts(language);
+  const { sender, link, address, password } = facts;
+  const subject = t('newMessage.subject', { sender });
+  const intro = t('newMessage.intro', { sender, link });
+  const warning = t('newMessage.replyWarning');
+  if (password === 'own') return { subject, text: `${intro}\n\n${t('newMessage.signIn')} ${warning}` };
+  const source =
+    password === 'separately'
+      ? t('newMessage.passwordSeparately')
+      : t('newMessage.passwordFromSender', { sender: password.toldBy });
+  const credentials = `${t('newMessage.userName', { address })} ${source}`;
+  return { subject, text: `${intro}\n\n${credentials}\n\n${t('newMessage.unknownSender')} ${warning}` };
+}
+
+/** Several messages are waiting or, if `endsAtMs` is set, an unread message from `sender` expires at that time. */
+export function mailboxReminder(
+  language: Language,
+  facts: { readonly sender: string; readonly link: string; readonly endsAtMs: number | null },
+): AccountMail {
+  const t = noticeTexts(language);
+  const { sender, link, endsAtMs } = facts;
+  const text =
+    endsAtMs === null
+      ? t('reminder.waiting', { sender })
+      : t('reminder.expiring', { sender, day: dayInWords(endsAtMs, language) });
+  return {
+    subject: t(endsAtMs === null ? 'reminder.waitingSubject' : 'reminder.expiringSubject'),
+    text: `${text}\n\n${link}\n\n${t('reminder.signIn')}`,
+  };
+}
+
+/** A certificate or key was uploaded for `address`, which anyone with the password could have done. */
+export function ownKeyNotice(
+  language: Language,
+  { address, contact }: { readonly address: string; readonly contact: string },
+): AccountMail {
+  const t = noticeTexts(language);
+  return { subject: t('keyUploaded.subject'), text: t('keyUploaded.text', { address, contact }) };
+}
+
+interface LinkedFiles {
+  readonly files: readonly { readonly name: string; readonly sizeBytes: number }[];
+  readonly link: string;
+  readonly untilMs: number;
+  /** The recipient's user name. */
+  readonly address: string;
+  /** Who passes on the password; null if the recipient has chosen one. */
+  readonly sender: string | null;
+}
+
+/** Keeps the text of a message with hundreds of images near the top. */
+const LISTED_FILES_MAX = 10;
+
+/** The text that replaces attachments that are delivered through webmail. The link is on a line of its own. */
+export function linkedFilesWord(
+  language: Language,
+  { files, link, untilMs, address, sender }: LinkedFiles,
+): string {
+  const t = noticeTexts(language);
+  const listed = files
+    .slice(0, LISTED_FILES_MAX)
+    .map(
+      ({ name, sizeBytes }) =>
+        `• ${isolated(name || t('linkedFiles.unnamed'))} (${sizeInWords(sizeBytes, language)})`,
+    );
+  const count = files.length - listed.length;
+  return [
+    t('linkedFiles.intro', { until: dayInWords(untilMs, language) }),
+    link,
+    ...listed,
+    ...(count > 0 ? [`• ${t('linkedFiles.more', { count })}`] : []),
+    sender === null ? t('linkedFiles.signIn') : t('linkedFiles.firstSignIn', { address, sender }),
+  ].join('\n');
+}
+
+/** `ended`: deleted without having been read. The last three are the results of a recall. */
+export type LetterNews = 'read' | 'ended' | 'taken-back' | 'was-read' | 'was-gone';
+
+interface Receipt {
+  readonly news: LetterNews;
+  /** Empty if a rule hides it. */
+  readonly subject: string;
+  readonly recipient: string;
+  readonly writtenAtMs: number;
+  readonly atMs: number;
+}
+
+/** Reports to the sender what happened to a message. */
+export function letterNotice(
+  language: Language,
+  { news, subject, recipient, writtenAtMs, atMs }: Receipt,
+): AccountMail & { readonly fromName: string } {
+  const t = noticeTexts(language);
+  const title = t(`receipt.subjects.${news}`);
+  const text = t(`receipt.texts.${news}`, {
+    quotedSubject: subject === '' ? '' : t('quotedSubject', { subject }),
+    recipient,
+    sentOn: dayInWords(writtenAtMs, language),
+    time: inWords(atMs, language),
+  });
+  return {
+    fromName: t('receipt.fromName'),
+    subject: subject === '' ? title : t('subjectLine', { title, subject }),
+    text: `${text}\n\n${t('receipt.closing')}`,
+  };
+}

@@ -1,0 +1,39 @@
+/** The catalogues of server texts agree across languages. The admin UI's catalogues, in `admin/`, have their own test. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
+import type { Catalogue } from '#domain/kernel/text/message.ts';
+
+/** French is not a language of the admin UI or the CLI, so its folder has exactly the catalogues that need every language. */
+const FILES = readdirSync('locales/fr').filter((name) => name.endsWith('.json'));
+
+const entriesOf = (catalogue: Catalogue, prefix = ''): [key: string, text: string][] =>
+  Object.entries(catalogue).flatMap(([key, value]) =>
+    typeof value === 'string' ? [[prefix + key, value]] : entriesOf(value, `${prefix}${key}.`),
+  );
+
+const read = (language: Language, file: string) =>
+  entriesOf(JSON.parse(readFileSync(`locales/${language}/${file}`, 'utf8')));
+
+/** PDF templates use `{name}`, as administrators write it; all other texts use `{{name}}`. */
+function placeholdersByKey(language: Language, file: string): Record<string, string[]> {
+  const placeholder = file === 'pdf.json' ? /\{+\w+\}+/g : /\{\{\w+\}\}/g;
+  return Object.fromEntries(
+    read(language, file).map(([key, text]) => [key, [...new Set(text.match(placeholder))].sort()]),
+  );
+}
+
+describe('the catalogues of server texts', () => {
+  it('are found', () => assert.ok(FILES.includes('notices.json')));
+
+  for (const file of FILES) {
+    it(`${file} has the same keys and placeholders in every language, and no empty text`, () => {
+      for (const language of LANGUAGES) {
+        assert.deepEqual(placeholdersByKey(language, file), placeholdersByKey('en', file), language);
+        for (const [key, text] of read(language, file))
+          assert.notEqual(text.trim(), '', `${language}: ${key}`);
+      }
+    });
+  }
+});
