@@ -4,11 +4,52 @@ import type { DirectoryNames } from '#domain/policy/directory-names.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { type GroupWay, groupCircles, waysToGroups, withGroupsAbove } from '#domain/users/nested-groups.ts';
-import { isAddress, isGroupAddress } from '#domain/users/other-names.ts';
+import { idsOf, isAddress, isGroupAddress } from '#domain/users/other-names.ts';
 import { unpacked } from '#domain/users/packed-entries.ts';
 import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
-import { addressesById, type Holder, noteHolder } from './address-holders.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+
+// Who had an address last in a connected directory, also when no entry names it any more.
+
+export interface Holder {
+  /** Each an `idKey`; several where entries share their main address. */
+  readonly ids: readonly string[];
+  /** When the address came from somebody else; 0: never. */
+  readonly takenAtMs: number;
+}
+
+const addressesIn = ({ name, also }: ListEntry): string[] => [name, ...also].filter(isAddress).map(entryKey);
+
+/** `holders`: by `entryKey` of the address. `before`: the entry that this one replaces. */
+function noteHolder(
+  holders: Map<string, Holder>,
+  entry: ListEntry,
+  before: ListEntry | undefined,
+  atMs: number,
+): void {
+  const ids = idsOf(entry);
+  if (ids.length === 0) return;
+  const isSame = (others: readonly string[]): boolean => others.some((id) => ids.includes(id));
+  const kept = before && isSame(idsOf(before)) ? addressesIn(before) : [];
+  for (const address of addressesIn(entry)) {
+    const known = holders.get(address);
+    if (!known || isSame(known.ids)) holders.set(address, { ids, takenAtMs: known?.takenAtMs ?? 0 });
+    // One that several people have does not change hands each time that one of them changes.
+    else if (!kept.includes(address)) holders.set(address, { ids, takenAtMs: atMs });
+  }
+}
+
+/** Id → the addresses that this account alone had last. */
+function addressesById(all: readonly ReadonlyMap<string, Holder>[]): Map<string, string[]> {
+  const found = new Map<string, string[]>();
+  for (const holders of all) {
+    for (const [address, { ids }] of holders) {
+      const [id, another] = ids;
+      if (id !== undefined && another === undefined) found.set(id, [...(found.get(id) ?? []), address]);
+    }
+  }
+  return found;
+}
 
 export interface ImportedList {
   readonly name: string;

@@ -1,11 +1,107 @@
 /** The sections of the gateway's state, each as rows for JSON: one table. No secret and no password hash is in it. */
 import type { Credentials } from '#domain/admin/operators/credentials.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { KEY_ROWS } from './key-rows.ts';
-import { PDF_AND_WEBMAIL_ROWS } from './pdf-and-webmail-rows.ts';
 import type { ReadModels } from './read-models.ts';
-import { bookRows, ruleRows } from './rule-rows.ts';
 import type { SettingStreams } from './setting-streams.ts';
 import { markOf, type StateRow } from './state-row.ts';
+
+/** Rows are asked for after every event, and a book may have thousands of rules. */
+const KNOWN = new WeakMap<RuleBook, readonly StateRow[]>();
+
+const booksOf = (models: ReadModels) =>
+  [null, ...models.organisations.names()].map((owner) => ({ owner, ...models.policy.of(owner) }));
+
+/** A rule of an organisation's own book is `town: Board`. `follows` changes only for the neighbours of a rule that moves. */
+function ruleRows(models: ReadModels): StateRow[] {
+  return booksOf(models).flatMap(({ owner, published }) => {
+    if (!published) return [];
+    const { rules } = published.book;
+    const rows =
+      KNOWN.get(published.book) ??
+      rules.map(({ name, ...rule }, place) => ({
+        ...rule,
+        id: owner === null ? name : `${owner}: ${name}`,
+        follows: rules[place - 1]?.name ?? null,
+      }));
+    KNOWN.set(published.book, rows);
+    return rows;
+  });
+}
+
+/** What a book has beside its rules: lists, commands, switches, and whether a draft waits. The common one is `*`. */
+function bookRows(models: ReadModels): StateRow[] {
+  return booksOf(models).flatMap(({ owner, published, draft }) => {
+    if (!published && !draft) return [];
+    const { rules: _, version: __, ...rest } = published?.book ?? {};
+    return [
+      {
+        ...rest,
+        id: owner ?? '*',
+        draftSavedAtMs: draft?.savedAtMs ?? null,
+        draftInForceAtMs: draft?.schedule?.fromMs ?? null,
+      },
+    ];
+  });
+}
+
+// The sections of the gateway's state about partners without keys: PDF mail and webmail.
+
+const PDF_AND_WEBMAIL_ROWS = {
+  pdfPairs: (models) =>
+    [...models.pdf.pairs()].map(({ sender, recipient, language, passwords }) => {
+      const last = passwords.at(-1);
+      return {
+        id: `${sender}/${recipient}`,
+        passwords: passwords.length,
+        origin: last?.origin ?? null,
+        sinceMs: last?.since ?? null,
+        expiresAtMs: last?.expiresAt ?? null,
+        untilMs: last?.until ?? null,
+        handedOver: last?.handedOver ?? false,
+        language,
+      };
+    }),
+  pdfInvitations: (models) =>
+    [...models.pdf.openInvitations()].map(({ sender, recipient, invitedBy, since, expiresAt }) => {
+      return { id: `${sender}/${recipient}`, invitedBy, sinceMs: since, expiresAtMs: expiresAt };
+    }),
+  pdfSignIns: (models) =>
+    [...models.pdf.accesses()].map(([pair, { failures, lockedUntil, lastLogin }]) => {
+      return { id: pair, failures, lockEndsAtMs: lockedUntil || null, signedInAtMs: lastLogin };
+    }),
+  pdfSettings: (models) => [
+    { id: 'policy', ...models.pdf.policy },
+    ...[...models.pdf.templates()].map(([domain, { logo, ...settings }]) => {
+      return {
+        id: `template ${domain}`,
+        ...settings,
+        logo: logo?.type ?? null,
+        logoMark: markOf(logo?.base64),
+      };
+    }),
+  ],
+  // Neither the lock nor its salt: whoever has them can try passwords.
+  webmailAccounts: (models) =>
+    [...models.webmail.accounts()]
+      .filter(({ opened }) => opened > 0)
+      .map((account) => ({
+        id: account.address,
+        state: account.status,
+        openedAtMs: account.openedAt,
+        passwordAtMs: account.passwordAt,
+        ownPasswordAtMs: account.chosenAt,
+        invitationEndsAtMs: account.invitedUntil,
+        handedOver: account.handedOver,
+        secondStepRemovedAtVersion: account.secondRemoved || null,
+        language: account.language,
+      })),
+  webmailServers: (models) =>
+    models.webmail.servers().map(({ name, host, port, fingerprint, since }) => {
+      return { id: name, host, port, fingerprint, sinceMs: since };
+    }),
+  webmailSettings: (models) => [{ id: 'policy', ...models.webmail.policy }],
+} satisfies Record<string, (models: ReadModels) => readonly StateRow[]>;
 
 export const SECTION_ROWS = {
   organisations: (models) =>

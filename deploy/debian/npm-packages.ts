@@ -31,7 +31,7 @@ const LEFT_OUT = [
   // For other machines.
   `classic-level/prebuilds/!(linux-${process.arch})`,
   'classic-level/prebuilds/*/*.musl.node',
-  // `readSlice` in node/formats/pdf/text/font-catalogue.ts reads two weights, as WOFF.
+  // `readSlice` in node/formats/pdf/text/typeface.ts reads two weights, as WOFF.
   '@fontsource/*/{*.css,scss}',
   '@fontsource/*/files/!(*-[47]00-*.woff)',
 ];

@@ -2,11 +2,90 @@
  * What a file of keys or certificates holds, found by its content: PEM, armour, DER, P7B, PKCS#12, OpenPGP packets, or the
  * bare base64 of one of them. Names and labels are not believed: a Windows CA labels its P7B as a certificate.
  */
+
+import { decodeText } from '#domain/kernel/text/decode-text.ts';
 import { decodeArmouredBody } from './armoured-body.ts';
 import { BerCursor } from './asn1/ber-reader.ts';
 import { TAG } from './asn1/tags.ts';
-import { foreignStore } from './foreign-stores.ts';
-import { type KeyBlock, keyBlocks } from './key-text.ts';
+
+// Keys and certificates in text, as people copy and save it: every block from `-----BEGIN …` to `-----END …`.
+//
+// Taken away is what mail programs, editors and terminals put around the lines: marks of quotation, indentation,
+// non-breaking spaces, the dash escape of a signed text. What stands between the blocks is never looked at.
+
+export interface KeyBlock {
+  /** `CERTIFICATE`, `PGP PUBLIC KEY BLOCK` … */
+  readonly label: string;
+  /** The whole block, clean, with LF. */
+  readonly text: string;
+  /** False: the end line is missing, the file was cut off. */
+  readonly isWhole: boolean;
+}
+
+const AROUND_LINE = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|[\s\u200b\ufeff]+$/g;
+/** Word processors make dashes of two hyphens, and people miss the first or last one when they copy. */
+const MARK = /[-\u2010-\u2015]{2,8} ?(BEGIN|END) ([A-Z0-9][A-Z0-9 ,/]{0,60}?) ?[-\u2010-\u2015]{2,8}/g;
+
+/** Empty for octets that hold no such block, text or not. */
+function keyBlocks(octets: Uint8Array): KeyBlock[] {
+  const text = textOf(octets)
+    .split(/\r\n?|[\n\u2028\u2029]/)
+    .map((line) => line.replace(AROUND_LINE, ''))
+    .join('\n');
+  const blocks: KeyBlock[] = [];
+  let open: { label: string; from: number } | null = null;
+  const add = (label: string, body: string, isWhole: boolean): void => {
+    const lines = [`-----BEGIN ${label}-----`, body.replace(/^\n|\n$/g, ''), `-----END ${label}-----`, ''];
+    blocks.push({ label, text: lines.join('\n'), isWhole });
+  };
+  for (const mark of text.matchAll(MARK)) {
+    const [whole, word, label = ''] = mark;
+    if (open) add(open.label, text.slice(open.from, mark.index), word === 'END' && label === open.label);
+    open = word === 'BEGIN' ? { label, from: mark.index + whole.length } : null;
+  }
+  if (open) add(open.label, text.slice(open.from), false);
+  return blocks;
+}
+
+/** The blocks are ASCII: in a file of another code page they can be read although its letters cannot. */
+function textOf(octets: Uint8Array): string {
+  const decoded = decodeText(octets);
+  if (decoded.kind === 'text') return decoded.text;
+  return Buffer.from(octets).toString('latin1').replaceAll('\0', '');
+}
+
+// Files that programs keep their keys in, known by their first octets, and how to get the keys out of them.
+
+interface ForeignStore {
+  readonly name: string;
+  readonly begins: Buffer;
+  readonly at: number;
+  readonly reason: string;
+}
+
+const store = (name: string, begins: string | Buffer, reason: string, at = 0): ForeignStore => {
+  return { name, begins: Buffer.from(begins), at, reason };
+};
+
+const TO_PKCS12 =
+  'make a PKCS#12 of it: keytool -importkeystore -srckeystore FILE -destkeystore keys.p12 -deststoretype PKCS12';
+
+const STORES: readonly ForeignStore[] = [
+  store('Java keystore (JKS)', Buffer.from('feedfeed', 'hex'), TO_PKCS12),
+  store('Java keystore (JCEKS)', Buffer.from('cececece', 'hex'), TO_PKCS12),
+  store('GnuPG keybox', 'KBXf', 'export the keys: gpg --export, or gpg --export-secret-keys', 8),
+  store('private key of gpg-agent', 'Key: (', 'export it: gpg --export-secret-keys'),
+  store('private key of gpg-agent', '(21:protected-private-key', 'export it: gpg --export-secret-keys'),
+  store('serialized store of Windows (SST)', 'CERT', 'export as PKCS#7 (P7B) or PFX instead', 4),
+  store('keychain of macOS', 'kych', 'export the certificate from Keychain Access as .p12'),
+  store('database', 'SQLite format 3', 'a mail program keeps its keys in it: export them there'),
+  store('ZIP archive', 'PK\x03\x04', 'unpack it first'),
+];
+
+function foreignStore(octets: Uint8Array): { name: string; reason: string } | null {
+  const found = STORES.find(({ begins, at }) => begins.equals(octets.subarray(at, at + begins.length)));
+  return found ? { name: found.name, reason: found.reason } : null;
+}
 
 export type KeyFilePart =
   /** DER: a certificate, or a P7B with any number of them; `pkcs12` is a PFX. `openpgp`: packets. */

@@ -4,18 +4,117 @@
  * What runs are the octets whose sum was compared, not whatever the file holds a moment later. As a `data:` module they
  * can import parts of Node only: no package and no file beside them.
  */
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { z } from 'zod';
 import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
+import type { AddedCipher } from '#node/formats/crypto/cms/added-ciphers.ts';
 import { addCipher, addedCipher } from '#node/formats/crypto/cms/added-ciphers.ts';
 import { addProfile } from '#node/formats/crypto/cms/added-profiles.ts';
 import { knownCapability } from '#node/formats/crypto/cms/sending-profiles.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import type { AddedProfile } from './extension.ts';
+import type { AddedProfile, Extension } from './extension.ts';
 import { ExtensionError } from './extension-error.ts';
-import { readExtension } from './read-extension.ts';
+
+// Checks what an extension gives, cipher by cipher, with a trial of each: a fault is found at the start, never in a mail.
+
+const OID = /^[0-2](?:\.(?:0|[1-9]\d{0,15})){2,20}$/;
+const isFunction = z.custom((value) => typeof value === 'function', 'a function');
+
+const schema = z.strictObject({
+  version: z.literal(1),
+  contentCiphers: z
+    .array(
+      z.strictObject({
+        name: z.string().regex(/^[\w. -]{1,40}$/, 'at most 40 letters and digits'),
+        oid: z.string().regex(OID, 'an object identifier with dots'),
+        keyBytes: z.union([z.literal(16), z.literal(24), z.literal(32)]),
+        nonceBytes: z.int().min(8).max(32),
+        authenticated: z.boolean(),
+        encrypt: isFunction,
+        decrypt: isFunction,
+      }),
+    )
+    .max(20)
+    .optional(),
+  profiles: z
+    .array(
+      z.strictObject({
+        name: z.string().regex(/^own-[a-z0-9-]{1,40}$/, "'own-' with lower-case letters, digits and hyphens"),
+        algorithms: z.array(z.string().min(1)).min(1).max(20),
+      }),
+    )
+    .max(20)
+    .optional(),
+});
+
+/** `given`: the default export. Throws ExtensionError. */
+function readExtension(given: unknown): Extension {
+  const read = schema.safeParse(given);
+  if (!read.success) {
+    const [issue] = read.error.issues;
+    throw new ExtensionError(`its default export is wrong at '${issue?.path.join('.')}': ${issue?.message}`);
+  }
+  const extension = given as Extension;
+  for (const cipher of extension.contentCiphers ?? []) {
+    const problem = trialProblem(cipher);
+    if (problem !== null) throw new ExtensionError(`the cipher ${cipher.name} ${problem}`);
+  }
+  return extension;
+}
+
+const BLOCK_BYTES = 16;
+/** Nothing, less than a block, whole blocks, and more than one piece. */
+const SIZES = [0, 5, BLOCK_BYTES, 1000];
+
+function trialProblem(cipher: AddedCipher): string | null {
+  try {
+    return (
+      SIZES.map((size) => roundTrip(cipher, randomBytes(size))).find((problem) => problem !== null) ?? null
+    );
+  } catch (error) {
+    return `fails: ${(error as Error).message}`;
+  }
+}
+
+function roundTrip(cipher: AddedCipher, content: Buffer): string | null {
+  const { authenticated, keyBytes, nonceBytes } = cipher;
+  const [key, nonce] = [randomBytes(keyBytes), randomBytes(nonceBytes)];
+  const encrypting = cipher.encrypt(key, nonce);
+  const half = content.length >> 1;
+  const pieces = [encrypting.update(content.subarray(0, half)), encrypting.update(content.subarray(half))];
+  const sealed = Buffer.concat([...pieces, encrypting.final()]);
+  const sizeBytes = authenticated
+    ? content.length
+    : content.length - (content.length % BLOCK_BYTES) + BLOCK_BYTES;
+  if (sealed.length !== sizeBytes)
+    return `makes ${sealed.length} octets of ${content.length}, not ${sizeBytes}`;
+  if (content.length >= BLOCK_BYTES && sealed.includes(content.subarray(0, BLOCK_BYTES)))
+    return 'does not encrypt';
+  const tag = authenticated ? (encrypting as unknown as { getAuthTag(): Buffer }).getAuthTag() : null;
+  if (tag !== null && tag.length !== BLOCK_BYTES)
+    return `has a tag of ${tag.length} octets, not ${BLOCK_BYTES}`;
+  const open = (withTag: Buffer | null): Buffer => {
+    const decrypting = cipher.decrypt(key, nonce, null);
+    if (withTag !== null) decrypting.setAuthTag(withTag);
+    return Buffer.concat([decrypting.update(sealed), decrypting.final()]);
+  };
+  if (!open(tag).equals(content)) return 'does not decrypt what it encrypted';
+  return tag !== null && opensWithWrongTag(open, tag) ? 'takes a wrong tag for a right one' : null;
+}
+
+function opensWithWrongTag(open: (tag: Buffer) => Buffer, tag: Buffer): boolean {
+  const wrong = Buffer.from(tag);
+  wrong[0] = wrong[0]! ^ 1;
+  try {
+    open(wrong);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 export type ExtensionSettings = Settings['extensions'];
 

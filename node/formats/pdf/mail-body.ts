@@ -5,20 +5,69 @@
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import { textOf } from '#domain/partners/pdf/part-text.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
+import type { TextStyle } from '#node/formats/pdf/text/model.ts';
 import { ALL_SIDES, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { forwardedRows } from './forwarded-rows.ts';
 import { POINTS_PER_PIXEL } from './html/css-length.ts';
 import { htmlBlocks } from './html/html-blocks.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { invitationRows } from './invitation.ts';
-import { BODY, GREY, LIGHT, paragraph, words } from './layout/styles.ts';
+import { BODY, GREY, LIGHT, paragraph, QUOTE_BOX, words } from './layout/styles.ts';
 import { MailPictures } from './mail-pictures.ts';
 import { headingTable } from './own-pages.ts';
-import { plainTextBlocks } from './plain-text.ts';
+
+// Plain text to blocks: paragraphs, quotations by their `>` signs, the signature.
+
+const TAB_COLUMNS = 8;
+const PARAGRAPH_GAP = 8;
+
+function plainTextBlocks(text: string, isFlowed: boolean, deletesSpace: boolean): Block[] {
+  const joined = textLines(text, isFlowed, deletesSpace);
+  const signature = joined.findLastIndex((line) => line.text === '-- ' || line.text === '--');
+  const [body, rest] =
+    signature === -1 ? [joined, []] : [joined.slice(0, signature), joined.slice(signature)];
+  return [...blocksOf(body, 0, BODY), ...blocksOf(rest, 0, { ...BODY, colour: GREY })];
+}
+
+function blocksOf(lines: readonly TextLine[], depth: number, style: TextStyle): Block[] {
+  const blocks: Block[] = [];
+  for (let i = 0; i < lines.length; ) {
+    let end = i;
+    if (lines[i]!.depth > depth) {
+      while (end < lines.length && lines[end]!.depth > depth) end += 1;
+      const children = blocksOf(lines.slice(i, end), depth + 1, { ...style, colour: GREY });
+      blocks.push(
+        { kind: 'gap', height: PARAGRAPH_GAP },
+        { kind: 'box', tag: 'BlockQuote', style: QUOTE_BOX, children },
+      );
+    } else if (lines[i]!.text.trim() === '') {
+      end = i + 1;
+    } else {
+      while (end < lines.length && lines[end]!.depth === depth && lines[end]!.text.trim() !== '') end += 1;
+      const text = lines
+        .slice(i, end)
+        .map((line) => withoutTabs(line.text.trimEnd()))
+        .join('\n');
+      blocks.push({ kind: 'gap', height: PARAGRAPH_GAP }, paragraph([words(text, style)]));
+    }
+    i = end;
+  }
+  return blocks;
+}
+
+/** Spaces at the start of a line are kept by no-break ones. */
+function withoutTabs(line: string): string {
+  let out = '';
+  for (const part of line.split(/(\t)/)) {
+    out += part === '\t' ? ' '.repeat(TAB_COLUMNS - (out.length % TAB_COLUMNS)) : part;
+  }
+  return out.replace(/ {2,}|^ /g, (spaces) => '\u00a0'.repeat(spaces.length));
+}
 
 export interface MailBody {
   readonly blocks: readonly Block[];

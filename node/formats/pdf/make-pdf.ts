@@ -11,21 +11,59 @@ import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { TextValues } from '#domain/partners/pdf/template.ts';
 import { type PdfSecurity, pdfSecurity } from '#node/formats/crypto/pdf/security.ts';
 import type { ForeignPages } from '#node/formats/pdf/read/foreign-pages.ts';
+import type { Block } from '#node/formats/pdf/text/model.ts';
 import { withDistinctNames, writeAttachment } from './attach.ts';
 import { attachedFiles, namesOf, textFiles } from './attached-files.ts';
 import { PdfDocument } from './document.ts';
 import { layoutContext } from './layout/block.ts';
-import { roomHeight, roomWidth } from './layout/page-flow.ts';
+import type { LayoutContext } from './layout/layout-context.ts';
+import { PAGES_MAX, type PageFlow, roomHeight, roomWidth } from './layout/page-flow.ts';
+import { portionsOf } from './layout/portions.ts';
+import { gapStrip } from './layout/strip.ts';
 import { BODY, GREY, paragraph, words } from './layout/styles.ts';
 import { type MailBody, mailBody } from './mail-body.ts';
 import { coverPage, footPages, headingHeight, lastPage, mailHeading, type OwnPages } from './own-pages.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
-import { placeBlocks } from './place-blocks.ts';
 import { placeForeign } from './place-foreign.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 import { TypefaceShelf } from './text/typeface.ts';
 import { PdfFile } from './write/pdf-file.ts';
+import type { StructureNode } from './write/structure.ts';
 import type { PdfRef } from './write/values.ts';
+
+/** A third of what a mail has by default (`protect.mailTimeoutMs`); three hundred pages take a few seconds. */
+const DRAWING_MS_MAX = 40_000;
+
+/** By the mail: how long its texts were drawn so far. */
+const drawnMs = new WeakMap<MimeEntity, number>();
+
+export interface TextPlace {
+  readonly flow: PageFlow;
+  readonly context: LayoutContext;
+  readonly width: number;
+  readonly node: StructureNode;
+  readonly entity: MimeEntity;
+  /** Milliseconds that only grow. */
+  readonly clock?: () => number;
+}
+
+/** False when the rest was left out; the first portion is always there. */
+export function placeBlocks(blocks: readonly Block[], place: TextPlace): boolean {
+  const { flow, context, width, node, entity, clock = () => performance.now() } = place;
+  let startedMs = clock();
+  let isFirst = true;
+  for (const portion of portionsOf(blocks)) {
+    if (!isFirst && (drawnMs.get(entity) ?? 0) > DRAWING_MS_MAX) return false;
+    isFirst = false;
+    const above = portion.findIndex(({ kind }) => kind !== 'gap');
+    const gap = Math.max(0, ...portion.slice(0, above).map((one) => (one.kind === 'gap' ? one.height : 0)));
+    if (!flow.place([gapStrip(gap), ...context.layOut(portion, width, node)], PAGES_MAX)) return false;
+    const nowMs = clock();
+    drawnMs.set(entity, (drawnMs.get(entity) ?? 0) + nowMs - startedMs);
+    startedMs = nowMs;
+  }
+  return true;
+}
 
 /** Until the end of a day that is whole. */
 /** Typefaces stay open from mail to mail. */

@@ -5,7 +5,7 @@
  * Errors: never rejects; whatever goes wrong is `failed` with words for the trace.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { chownSync, mkdtempSync, rmSync } from 'node:fs';
+import { chownSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
@@ -15,7 +15,39 @@ import type { Confinement } from './confinement.ts';
 import { DevTools } from './devtools.ts';
 import type { PrintEnd, PrintRequest } from './port.ts';
 import { printPage } from './print-page.ts';
-import { killGroup, memoryOf } from './process-group.ts';
+
+// A program and all that it started: how much memory they have, and their end.
+
+const PAGE_BYTES = 4096; // Of the kernel's counts on x86; on machines with larger pages the budget is larger, too.
+
+/** Resident memory of all processes of a group, in octets; pages that they share count for each. */
+function memoryOf(group: number): number {
+  let pages = 0;
+  for (const name of readdirSync('/proc')) {
+    if (!/^\d+$/.test(name)) continue;
+    const fields = statOf(name);
+    // proc(5): behind the name in parentheses, state is field 3, the group 5, resident pages 24.
+    if (fields !== null && Number(fields[2]) === group) pages += Number(fields[21]);
+  }
+  return pages * PAGE_BYTES;
+}
+
+function statOf(name: string): string[] | null {
+  try {
+    const text = readFileSync(`/proc/${name}/stat`, 'latin1');
+    return text.slice(text.lastIndexOf(')') + 2).split(' ');
+  } catch {
+    return null; // It has ended.
+  }
+}
+
+function killGroup(group: number): void {
+  try {
+    process.kill(-group, 'SIGKILL');
+  } catch {
+    // It has ended.
+  }
+}
 
 export interface ChromiumSettings {
   readonly program: string;

@@ -52,7 +52,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { keepRecords } from '#node/storage/decisions/keep-records.ts';
+import { keepRecords } from '#node/storage/decisions/record-writer.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';

@@ -10,8 +10,7 @@ import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
-import { renewAuthorities, renewPeople } from './renew-ending.ts';
-import { renewOpenPgpKeys } from './renew-openpgp-keys.ts';
+import { renewAuthorities, renewOpenPgpKeys, renewPeople } from './renew-ending.ts';
 import { reissueStep } from './run-reissue.ts';
 
 const RENEW_MS = 3_600_000; // Lists are renewed days before their end; an hour more or less does not matter.

@@ -1,17 +1,50 @@
 /**
- * Renews what ends soon without anybody asking: certificates of people who do not write, since partners encrypt to them, and
- * the authorities that issue.
+ * Automatic renewal: users' certificates and OpenPGP keys (also of users who send nothing, because partners encrypt to them)
+ * and the issuing CAs.
  */
 import { randomUUID } from 'node:crypto';
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import { isImported } from '#domain/pki/keys/key-record.ts';
 import { type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
+import { isLogAway } from '#node/storage/ledger/log-away.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
 import { isIssuerRevoked, smimeEquipmentOf } from './certified-keys.ts';
+import type { CompanyKeyPorts } from './company-key.ts';
 import { RENEW_BEFORE_MS } from './equipment.ts';
 import { issuerFor, readAuthority } from './own-authority.ts';
 import { countPostQuantum } from './profile-in-use.ts';
+import { renewOneOpenPgp, VALIDITY_MS } from './renew-one-openpgp.ts';
+
+/** OpenPGP keys are renewed once a year, which leaves partners another year to replace their copy. */
+const OPENPGP_RENEW_BEFORE_MS = VALIDITY_MS / 2;
+/** Some ten milliseconds each; a company whose keys were all made in one week is through within days. */
+const OPENPGP_KEYS_MAX = 300;
+
+/** To be called every hour or so, on one gateway. Gives how many were renewed. One that cannot be holds up no other. */
+export async function renewOpenPgpKeys(
+  models: Pick<ReadModels, 'people' | 'ownKeys'>,
+  ports: CompanyKeyPorts,
+  meta: CommandMeta,
+  onFailure: (address: string, why: string) => void,
+): Promise<number> {
+  let renewed = 0;
+  for (const { address, openPgp } of [...models.people.people()]) {
+    if (renewed >= OPENPGP_KEYS_MAX) break;
+    if (openPgp === null || (openPgp.notAfter ?? Infinity) > meta.atMs + OPENPGP_RENEW_BEFORE_MS) continue;
+    const key = models.ownKeys.get(openPgp.keyId);
+    if (key?.status !== 'active' || isImported(key.facts) || !models.people.domainOf(address)) continue;
+    const own = { ...meta, requestId: `${meta.requestId}|${address}` };
+    try {
+      if (await renewOneOpenPgp(ports, [openPgp.keyId], own)) renewed += 1;
+    } catch (error) {
+      if (isLogAway(error)) throw error; // For all of them.
+      onFailure(address, (error as Error).message);
+    }
+  }
+  return renewed;
+}
 
 /** In one go, every hour: ten thousand people whose certificates end on one day are done within a day. */
 const PEOPLE_MAX = 500;

@@ -23,7 +23,7 @@ import { certificatesToRevoke, peopleToReissue } from '#projections/reissue-work
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
 import { issuedAt } from './equipment.ts';
-import { revokeMany } from './revoke-many.ts';
+import { revokeMany } from './revoke-certificate.ts';
 
 const PART_PEOPLE = 8; // A pause is obeyed after so many; enough to keep the pool that makes keys busy.
 const ROUNDS_MAX = 3;

@@ -15,8 +15,34 @@ import {
   writeOcspResponse,
 } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { certificateStatus } from './certificate-status.ts';
+import type { LogKnowledge } from './log-knowledge.ts';
 import type { CertificateStatus } from './port.ts';
 import type { RecordedCertificate } from './recorded-certificate.ts';
+import { recordedCertificate } from './recorded-certificate.ts';
+import type { ResponderIdentity } from './responder-identity.ts';
+import type { StatusPorts } from './status-question.ts';
+
+// What answers to OCSP questions need, from the log and from what other authorities say.
+
+const PATIENCE_MS = 10_000; // Of programs that ask: most give up after 15 seconds.
+
+export function answeringPorts(
+  ledger: Pick<LedgerPort, 'read' | 'readStream'>,
+  { authorities, certificates }: Pick<LogKnowledge, 'authorities' | 'certificates'>,
+  identity: Pick<ResponderIdentity, 'signerFor'>,
+  ports: StatusPorts,
+): AnsweringPorts {
+  return {
+    issuerOf: (id) => authorities.issuerOf(id),
+    recorded: (issuer, serial) => recordedCertificate(ledger, certificates, issuer, serial),
+    statusOf: (certificate, issuer) =>
+      certificateStatus(ports, { certificate, issuer, anchor: issuer, others: [] }, PATIENCE_MS),
+    signerFor: (issuer) => identity.signerFor(issuer),
+    nowMs: ports.nowMs,
+  };
+}
 
 /** A revocation is seen by everybody within an hour, whatever keeps answers in between. */
 const ANSWER_VALID_MS = 3_600_000;

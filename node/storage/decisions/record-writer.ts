@@ -11,7 +11,11 @@
 import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
 import { newRecordFileName, RecordSealer, recordFilesIn } from './record-file.ts';
 
 const GATHER_MS = 100; // One piece for what happens together; an operator who looks at once sees no delay.
@@ -145,4 +149,23 @@ function prune(folder: string, beforeMs: number, allBytesMax: number): void {
     bytes += statSync(path).size;
     if (beginsMs < beforeMs || bytes > allBytesMax) rmSync(path, { force: true });
   }
+}
+
+/** The records of this gateway's decisions, for as long as `protect.decisionsKeptDays` says; null: none are kept, nor old ones. */
+export function keepRecords(
+  { protect }: Pick<Settings, 'protect'>,
+  layout: Pick<Layout, 'decisions' | 'decisionsPublicKey'>,
+  log: Log,
+): RecordWriter | null {
+  if (protect.decisionsKeptDays === 0) {
+    rmSync(layout.decisions, { recursive: true, force: true });
+    return null;
+  }
+  return recordWriter({
+    folder: layout.decisions,
+    publicKey: layout.decisionsPublicKey,
+    keptMs: protect.decisionsKeptDays * DAY_MS,
+    nowMs: Date.now,
+    onError: (error) => log.error({ error: error.message }, 'records of decisions not written'),
+  });
 }

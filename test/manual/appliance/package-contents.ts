@@ -72,7 +72,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
   });
 
   it('have every font that a PDF can ask for', () => {
-    copyFileSync('node/formats/pdf/text/font-catalogue.ts', join(program, 'fonts.ts'));
+    copyFileSync('node/formats/pdf/text/typeface.ts', join(program, 'fonts.ts'));
     const readable = (catalogue: string): string => `
       import { globSync, readFileSync } from 'node:fs';
       import { hasItalic, readSlice } from ${JSON.stringify(catalogue)};
@@ -82,7 +82,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
           for (const [bold, italic] of [[0, 0], [1, 0], [0, 1], [1, 1]])
             try { console.log(slice, readSlice(slice, bold, italic && hasItalic(slice)).length) } catch {}
         }`;
-    const inCheckout = evaluate(readable('./node/formats/pdf/text/font-catalogue.ts'), '.');
+    const inCheckout = evaluate(readable('./node/formats/pdf/text/typeface.ts'), '.');
     assert.ok(inCheckout.split('\n').length > 1000);
     assert.equal(evaluate(readable('./fonts.ts')), inCheckout);
   });

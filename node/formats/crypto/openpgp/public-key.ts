@@ -7,10 +7,11 @@
 import type { Key } from 'openpgp';
 import { publicKeyName, READING } from './algorithms.ts';
 import { isArmoured, readArmour, writeArmour } from './armour.ts';
+import { fingerprintOf, keyIdOf } from './fingerprint.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
 import { judgedAt, KEY_BYTES_MAX, parsedKey } from './parsed-keys.ts';
-import { withoutForeignSignatures } from './self-signatures.ts';
+import { issuersOf } from './subpackets.ts';
 import { boundUserIds } from './user-ids.ts';
 
 const FILE_BYTES_MAX = 64 * 1024 * 1024; // A mass import of some ten thousand keys.
@@ -144,4 +145,22 @@ async function validityOf(
 /** For export: one armoured block with all of them. */
 export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {
   return writeArmour('PUBLIC KEY BLOCK', Buffer.concat(publicKeys), true);
+}
+
+/**
+ * Drops from a key every signature that it did not make itself, without the library: a flooded key becomes small again
+ * before anything looks at it in earnest. Whether the remaining ones are right is checked later.
+ */
+function withoutForeignSignatures(publicKey: Uint8Array): Uint8Array {
+  const kept: Uint8Array[] = [];
+  let own = '';
+  for (const { tag, start, body, end } of packetsOf(publicKey)) {
+    const content = publicKey.subarray(body, end);
+    if (tag === TAG.publicKey) own = keyIdOf(fingerprintOf(content));
+    // An image id is not shown anywhere, and its packet may be of any size.
+    if (tag === TAG.userAttribute) continue;
+    if (tag === TAG.signature && !issuersOf(content).includes(own)) continue;
+    kept.push(publicKey.subarray(start, end));
+  }
+  return Buffer.concat(kept);
 }

@@ -4,10 +4,12 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from './certificate.ts';
-import { extensionFlags } from './extension-flags.ts';
 import type { KeyUsageBit } from './extensions.ts';
+import { extensionsIn } from './extensions.ts';
 import { addressesOf } from './mail-usage.ts';
 import { commonBreaches, exchangeBit, sameKeyId, violated } from './profile-rules.ts';
 import { breachesOfSubject, MAIL_POLICIES, subjectKindOf } from './subject-profile.ts';
@@ -116,4 +118,16 @@ function altNamesAreMailboxes(certificate: X509Certificate): boolean {
     names.length === addressesOf(certificate).length &&
     names.every((name) => name.kind === 'rfc822' || name.kind === 'smtp-utf8')
   );
+}
+
+/** Object identifier → critical. */
+function extensionFlags({ der }: X509Certificate): ReadonlyMap<string, boolean> {
+  const fields = readBer(der, TAG.sequence).children().sequence();
+  const flags = new Map<string, boolean>();
+  while (!fields.atEnd) {
+    const field = fields.next();
+    if (field.tag !== contextTag(3, true)) continue;
+    for (const { type, critical } of extensionsIn(field.children().sequence())) flags.set(type, critical);
+  }
+  return flags;
 }

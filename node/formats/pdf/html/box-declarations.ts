@@ -1,8 +1,37 @@
 /** What style sheets say of the box of an element: its size, place, edges, and whether it is there at all. */
-import type { Sides, TextStyle } from '#node/formats/pdf/text/model.ts';
+import type { Colour, Edge, Sides, TextStyle } from '#node/formats/pdf/text/model.ts';
 import type { ComputedStyle } from './computed-style.ts';
-import { changedEdge, edgeOf } from './css-edge.ts';
+import { cssColour } from './css-colour.ts';
 import { cssLength, cssWidth } from './css-length.ts';
+
+// Edges of boxes, as style sheets write them.
+
+const EDGE_MAX = 6;
+
+/** `1px solid #ccc`, in any order; null for none. */
+function edgeOf(value: string, text: TextStyle): Edge | null {
+  let width = 2.25; // CSS Backgrounds 3 §3.3: medium.
+  let colour: Colour = text.colour;
+  let isDrawn = false;
+  for (const part of value.split(/\s+(?![^(]*\))/)) {
+    const word = part.toLowerCase();
+    const length = word === 'thin' ? 0.75 : cssLength(word, text.sizePt, null);
+    if (/^(?:solid|dashed|dotted|double|groove|ridge|inset|outset)$/.test(word)) isDrawn = true;
+    else if (length !== null) width = length;
+    else colour = cssColour(part) ?? colour;
+  }
+  return isDrawn && width > 0 ? { width: Math.min(EDGE_MAX, width), colour } : null;
+}
+
+/** `border-style`, `-color` or `-width` of an edge that may be there. */
+function changedEdge(edge: Edge | null, detail: string, value: string, text: TextStyle): Edge | null {
+  const now = edge ?? { width: 0.75, colour: text.colour };
+  if (detail === 'style') return /^(?:none|hidden)$/i.test(value) ? null : now;
+  if (detail === 'color') return edge === null ? null : { ...now, colour: cssColour(value) ?? now.colour };
+  const width = cssLength(value, text.sizePt, null);
+  if (width === 0) return null;
+  return edge === null ? null : { ...now, width: Math.min(EDGE_MAX, width ?? now.width) };
+}
 
 const SPACE_MAX = 48;
 

@@ -6,15 +6,99 @@ import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { GREY, LIGHT, QUOTE_BOX } from '#node/formats/pdf/layout/styles.ts';
 import { type Block, type Paragraph, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { boxStyleOf, type ComputedStyle, ROOT_STYLE } from './computed-style.ts';
+import { cssWidth, POINTS_PER_PIXEL } from './css-length.ts';
 import { StyleSheet } from './css-rules.ts';
 import { blockOf, boxed, gap, mirrored, paragraphOf, spaced } from './element-look.ts';
 import { htmlTable } from './html-table.ts';
 import { type HtmlElement, htmlTree } from './html-tree.ts';
-import { imageSize } from './image-size.ts';
 import { InlineCollector } from './inline-collector.ts';
 import type { LinkNotes } from './link-notes.ts';
-import { listMarker } from './list-marker.ts';
 import { computedStyle } from './style-of-element.ts';
+
+// What stands before the items of a list (CSS Counter Styles 3 §6).
+
+const BULLETS: Readonly<Record<string, string>> = { disc: '•', circle: '◦', square: '▪' };
+const ROMAN = [
+  [1000, 'm'],
+  [900, 'cm'],
+  [500, 'd'],
+  [400, 'cd'],
+  [100, 'c'],
+  [90, 'xc'],
+  [50, 'l'],
+  [40, 'xl'],
+  [10, 'x'],
+  [9, 'ix'],
+  [5, 'v'],
+  [4, 'iv'],
+  [1, 'i'],
+] as const;
+
+/** Empty for `none`. */
+function listMarker(kind: string, number: number): string {
+  if (kind === 'none') return '';
+  const bullet = BULLETS[kind];
+  if (bullet !== undefined) return bullet;
+  if (/roman$/.test(kind) && number > 0 && number < 4000) return `${cased(kind, roman(number))}.`;
+  if (/(?:alpha|latin)$/.test(kind) && number > 0) return `${cased(kind, letters(number))}.`;
+  return `${number}.`;
+}
+
+const cased = (kind: string, text: string): string => (kind.startsWith('upper') ? text.toUpperCase() : text);
+
+function roman(number: number): string {
+  let rest = number;
+  let text = '';
+  for (const [value, sign] of ROMAN) {
+    text += sign.repeat(Math.floor(rest / value));
+    rest %= value;
+  }
+  return text;
+}
+
+/** a … z, aa, ab … */
+function letters(number: number): string {
+  let text = '';
+  for (let rest = number; rest > 0; rest = Math.floor((rest - 1) / 26)) {
+    text = String.fromCharCode(97 + ((rest - 1) % 26)) + text;
+  }
+  return text;
+}
+
+// How large a picture is drawn: as the mail says, as it is, and never larger than a page.
+
+interface Size {
+  readonly width: number;
+  readonly height: number;
+}
+
+/** Pictures that count readers, and spacers: nobody sees them. */
+const SEEN_MIN = 2.5;
+
+/** In points; null for what is too small to be seen. */
+function imageSize(
+  attributes: Readonly<Record<string, string>>,
+  style: ComputedStyle,
+  image: PdfImage | null,
+  room: Size,
+): Size | null {
+  const em = style.text.sizePt;
+  const given = style.width ?? (attributes.width === undefined ? null : cssWidth(attributes.width, em));
+  const wide = given === null ? null : 'points' in given ? given.points : (given.percent / 100) * room.width;
+  const tall = attributes.height === undefined ? null : cssWidth(attributes.height, em);
+  const height = tall !== null && 'points' in tall ? tall.points : null;
+  if ((wide !== null && wide < SEEN_MIN) || (height !== null && height < SEEN_MIN)) return null;
+  if (image === null) return { width: wide ?? em, height: height ?? em };
+  const ratio = image.height / image.width;
+  let size: Size;
+  if (wide !== null)
+    size = { width: wide, height: height !== null && style.width === null ? height : wide * ratio };
+  else if (height !== null) size = { width: height / ratio, height };
+  else size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
+  const scale = Math.min(1, room.width / size.width, room.height / size.height);
+  const drawn = { width: size.width * scale, height: size.height * scale };
+  return drawn.width < 0.5 || drawn.height < 0.5 ? null : drawn;
+}
 
 export interface HtmlPorts {
   /** The picture of a `cid:` or `data:` address; null for what is not in the mail. Never asks the network. */

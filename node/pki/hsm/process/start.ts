@@ -5,9 +5,12 @@
  * Without a compiler or the vendor's library it runs all the same, says what is missing, and goes on when that is there.
  */
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { ensureAddon, requireAddon } from '#node/pki/hsm/addon.ts';
-import type { HsmConsolePort, HsmPort } from '#node/pki/hsm/port.ts';
+import type { ZodType } from 'zod';
+import { AddonError, ensureAddon, requireAddon } from '#node/pki/hsm/addon.ts';
+import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import type { HsmConsolePort, HsmPort, HsmStatus } from '#node/pki/hsm/port.ts';
 import { serveKeys } from '#node/pki/keys/process/serve.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -15,7 +18,6 @@ import type { ProcessContext, RunningProcess, StartProcess } from '#node/platfor
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { checkToken } from './check-token.ts';
-import { missingPart, withoutModule } from './missing-parts.ts';
 import { refusedPins } from './pin.ts';
 import { CONSOLE_REQUESTS, REQUESTS } from './requests.ts';
 import { sessionPool } from './session-pool.ts';
@@ -93,4 +95,35 @@ async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<Runn
   shutdown.add(startJobs(log, [{ name: 'hsm-health', intervalMs: POLL_MS, run: checkHealth }]));
   void token.status({}).then(({ state, lacks }) => log.info({ state, lacks }, 'token status checked'));
   return shutdown;
+}
+
+/** Null: nothing is. `needAddon` throws AddonError when `pkcs11js` cannot be used. */
+function missingPart(module: string, needAddon: () => void): string | null {
+  try {
+    needAddon();
+  } catch (error) {
+    if (error instanceof AddonError) return error.message;
+    throw error;
+  }
+  return existsSync(module)
+    ? null
+    : `there is no ${module}: install the vendor's library, or correct hsm.module`;
+}
+
+function withoutModule(missing: () => string, sessionsMax: number): HsmPort & HsmConsolePort {
+  const refusing = <Method extends string>(requests: Readonly<Record<Method, ZodType>>) =>
+    Object.fromEntries(
+      Object.keys(requests).map((method) => [
+        method,
+        () => Promise.reject(new HsmError('unavailable', missing())),
+      ]),
+    ) as Record<Method, () => Promise<never>>;
+  const status = async (): Promise<HsmStatus> => ({
+    state: 'not-installed',
+    missing: missing(),
+    token: null,
+    lacks: [],
+    sessions: { inUse: 0, max: sessionsMax },
+  });
+  return { ...refusing(REQUESTS), ...refusing(CONSOLE_REQUESTS), status, state: async () => 'not-installed' };
 }

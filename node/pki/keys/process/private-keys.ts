@@ -2,13 +2,13 @@
  * KeysPort inside the `keys` process: each method on the opened keys. Requests are already checked (serve.ts).
  */
 import type { KeyObject } from 'node:crypto';
+import { createPrivateKey } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort } from '#node/pki/keys/port.ts';
 import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
-import { authorityKeys } from './authority-keys.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
 import type { KeyReplacing } from './key-replacing.ts';
@@ -200,4 +200,31 @@ function openPgpOf(key: OpenedKey): Extract<OpenedKey, { form: 'openpgp' }>['key
   const opened = softwareKey(key);
   if (opened.form !== 'openpgp') throw new KeysError('wrong-key-type', 'not an OpenPGP key');
   return opened.key;
+}
+
+/**
+ * The private key of an authority that is kept in a safe: erased here for good, and back in memory for an hour when
+ * something has to be signed with it.
+ */
+function authorityKeys(
+  keys: OpenedKeys,
+  vault: Pick<VaultPort, 'delete'>,
+): Pick<KeysPort, 'lendKey' | 'eraseAuthorityKeys'> {
+  return {
+    async lendKey({ keyId, p12, password, forMs }) {
+      const wanted = await keys.publicKeyOf(keyId);
+      for (let index = 0, count = 1; index < count; index++) {
+        const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
+        count = keyCount;
+        const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
+        pkcs8.fill(0);
+        if (Buffer.compare(publicKey, wanted) === 0) return keys.lend(keyId, key, forMs);
+      }
+      throw new KeysError('malformed', 'the file holds another key');
+    },
+    async eraseAuthorityKeys({ authorityId, keyId }) {
+      await vault.delete(`data-key/authority/${authorityId}`);
+      keys.forget(keyId);
+    },
+  };
 }

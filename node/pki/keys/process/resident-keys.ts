@@ -6,6 +6,7 @@
  * the way that an operation takes nor its outcome: a wrong one gives random octets (see `unwrapRsa`).
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import type { Residence } from '#domain/pki/keys/key-record.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
@@ -13,6 +14,44 @@ import type { HsmPort } from '#node/pki/hsm/port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { HandleProof, KeyAlgorithm, MadeInHsm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { ForGatewaysPort, ResidentAnswer, ResidentOperation } from '#node/pki/keys/resident-port.ts';
+import { type AskGateways, answerMs } from '#node/pki/keys/resident-port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+
+// Operations with keys in hardware security modules that this gateway does not reach, by way of its `peer` process.
+
+const MORE_MS = 1000; // `peer` itself may be away.
+
+export function askGateways(layout: Pick<Layout, 'clusterFile' | 'othersSocket'>): {
+  readonly ask: ResidentParts['ask'];
+  close(): void;
+} {
+  const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
+  return {
+    async ask(gateways, operation) {
+      if (!existsSync(layout.clusterFile))
+        throw new KeysError('unavailable', 'no HSM is set up on this gateway, and there is no other gateway');
+      const { promise: late, reject } = Promise.withResolvers<never>();
+      const message = 'no other gateway did it in time with its HSM';
+      const timer = setTimeout(
+        () => reject(new KeysError('unavailable', message)),
+        answerMs(operation) + MORE_MS,
+      );
+      const asked = { gateways, operation } satisfies AskGateways;
+      try {
+        return await Promise.race([ipc.call<ResidentAnswer>('residentKey', asked), late]);
+      } catch (error) {
+        const { code, message } = error as Error & { readonly code?: string };
+        if (code === 'malformed' || code === 'wrong-key-type') throw error;
+        throw new KeysError('unavailable', message);
+      } finally {
+        clearTimeout(timer);
+      }
+    },
+    close: () => ipc.close(),
+  };
+}
 
 export interface ResidentKey {
   readonly form: 'resident';

@@ -11,7 +11,7 @@ import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { PageFlow } from '#node/formats/pdf/layout/page-flow.ts';
 import { portionsOf } from '#node/formats/pdf/layout/portions.ts';
 import { BODY, paragraph, words } from '#node/formats/pdf/layout/styles.ts';
-import { placeBlocks } from '#node/formats/pdf/place-blocks.ts';
+import { placeBlocks } from '#node/formats/pdf/make-pdf.ts';
 import type { Block } from '#node/formats/pdf/text/model.ts';
 import { ALL_SIDES, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { StructureNode } from '#node/formats/pdf/write/structure.ts';

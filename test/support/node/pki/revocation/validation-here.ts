@@ -1,5 +1,6 @@
 /** What the `validate` process answers, in this process and without a network. */
 
+import { validation } from '#node/pki/revocation/certificate-status.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
 import { fetchedLists } from '#node/pki/revocation/fetched-lists.ts';
@@ -7,7 +8,6 @@ import { KnownAuthorities } from '#node/pki/revocation/known-authorities.ts';
 import type { ListFolder } from '#node/pki/revocation/list-folder.ts';
 import { responders } from '#node/pki/revocation/responders.ts';
 import type { StatusPorts } from '#node/pki/revocation/status-question.ts';
-import { validation } from '#node/pki/revocation/validation.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 
 const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { spoolBoxes } from '#node/mail/protect/pipeline/spool-key-cache.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import { FIRST_SERIES, SealingKeys } from '#node/pki/keys/process/sealing-keys.ts';
+import { FIRST_SERIES, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
 import {
   boxPrivateKey,
   boxSecretOf,
