@@ -1,5 +1,5 @@
 /** `/usr/share`: the manual, the licences, the bill of materials, and completion for shells. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { BILL_PATH, billOfMaterials, billText } from './bill-of-materials.ts';
@@ -11,7 +11,7 @@ import type { Source } from './source.ts';
 import { filesOf, putFile } from './tree.ts';
 
 /** The manual as it lies in `/usr/share/doc/sealgate`: `docs/` and the pages beside it in one folder, with links that lead somewhere. */
-const BESIDE = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md'];
+const BESIDE = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md'];
 const LINK = /(!?\[[^\]]*\])\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g;
 
 /** By their path in that folder. A link to source code, which the package has not, becomes the name of the file. */
@@ -35,7 +35,13 @@ export function shippedDocs(sources: string): Map<string, string | Buffer> {
 }
 
 export const MAINTAINER = 'Sealgate developers <sealgate@users.noreply.example>';
-const PAPERS = 'usr/share/doc/sealgate';
+const DOC_DIR = 'usr/share/doc/sealgate';
+
+/**
+ * The packaged `sealgate.yaml` names these pages without their folders. It is a conffile that every installation edits, so any change
+ * to it would make dpkg prompt during upgrades.
+ */
+const LINKED_PAGES = ['reference/configuration.md', 'guides/operating.md'];
 
 const packed = (text: string): Buffer => gzipSync(text, { level: 9 });
 
@@ -43,8 +49,9 @@ export function putDocumentation(tree: string, sources: string, source: Source):
   const { parts, direct } = componentsOf(join(tree, 'usr/lib/sealgate'), sources);
   checkLicences(parts);
   putFile(tree, BILL_PATH, billText(billOfMaterials(parts, direct, source)));
-  putFile(tree, join(PAPERS, 'copyright'), copyrightText(parts));
-  for (const [path, content] of shippedDocs(sources)) putFile(tree, join(PAPERS, path), content);
+  putFile(tree, join(DOC_DIR, 'copyright'), copyrightText(parts));
+  for (const [path, content] of shippedDocs(sources)) putFile(tree, join(DOC_DIR, path), content);
+  for (const page of LINKED_PAGES) symlinkSync(page, join(tree, DOC_DIR, posix.basename(page)));
   const changes = `sealgate (${source.version}) stable; urgency=medium
 
   * Built from commit ${source.commit}.
@@ -52,7 +59,7 @@ export function putDocumentation(tree: string, sources: string, source: Source):
 
  -- ${MAINTAINER}  ${new Date(source.seconds * 1000).toUTCString().replace('GMT', '+0000')}
 `;
-  putFile(tree, join(PAPERS, 'changelog.gz'), packed(changes));
+  putFile(tree, join(DOC_DIR, 'changelog.gz'), packed(changes));
   putFile(
     tree,
     'usr/share/lintian/overrides/sealgate',

@@ -40,7 +40,7 @@ function takeVolume(): void {
 /** A try-out: the ports for mail stay closed until the wizard has been told who is inside. */
 function writeFirstSettings(): void {
   const entries = stringify({ ...ownEntries(), tryOut: true, web: { address: '0.0.0.0' } });
-  const text = `# Settings of this container. All keys: /usr/share/doc/sealgate/configuration.md\n${entries}`;
+  const text = `# Settings of this container. All keys: /usr/share/doc/sealgate/reference/configuration.md\n${entries}`;
   settingsOfText(
     { text, lossIn: () => null },
     SETTINGS_FILE,

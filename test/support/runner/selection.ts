@@ -10,6 +10,7 @@ Without arguments, runs the unit tests, the static checks and the smoke test.
   PATH…                      only the test files that start with one of these paths
   --test-name-pattern REGEX  only the tests with a matching name
   --suite NAME               one suite: unit, smoke, integration, system or cluster
+  --shard I/N                the Ith of N parts of the selected files
   --ci                       the files listed in .ci/tests
   --all                      the static checks and all suites
   --check                    only the static checks
@@ -20,6 +21,7 @@ const flag = { type: 'boolean' } as const;
 const OPTIONS = {
   'test-name-pattern': { type: 'string' },
   suite: { type: 'string' },
+  shard: { type: 'string' },
   ci: flag,
   all: flag,
   check: flag,
@@ -49,6 +51,12 @@ function parse(args: string[]) {
   }
 }
 
+function shardOf(files: readonly string[], shard = '1/1'): string[] {
+  const [index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(shard)?.slice(1).map(Number) ?? [];
+  if (index < 1 || index > count) throw new Error(`Invalid shard: ${shard}. Example: --shard 2/3`);
+  return files.filter((_, position) => position % count === index - 1);
+}
+
 /** Throws an error with a message for the user. */
 export function select(args: string[]): Selection {
   const { values: options, positionals } = parse(args);
@@ -62,7 +70,7 @@ export function select(args: string[]): Selection {
     return options.all ? ['test/'] : ['test/unit/', 'test/smoke/'];
   }
   const paths = positionals.length > 0 ? positionals : defaultPaths();
-  const files = testFiles(paths);
+  const files = shardOf(testFiles(paths), options.shard);
   const outside = suite && files.find((file) => !file.startsWith(`test/${suite}/`));
   if (outside) throw new Error(`${outside} is not in the ${suite} suite. Use: npm test -- ${outside}`);
 

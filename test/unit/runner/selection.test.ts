@@ -20,6 +20,15 @@ describe('the command line of the test runner', () => {
     assert.deepEqual([files, withChecks, installsPackages], [[THIS_FILE], false, false]);
   });
 
+  it('puts every file into exactly one shard', () => {
+    const shards = ['1/3', '2/3', '3/3'].map(
+      (shard) => select(['--suite', 'cluster', '--shard', shard]).files,
+    );
+    assert.deepEqual(shards.flat().sort(), select(['--suite', 'cluster']).files);
+    assert.ok(shards.every((files) => files.length > 0));
+    for (const shard of ['0/3', '4/3', '2']) assert.throws(() => select(['--shard', shard]), /Invalid shard/);
+  });
+
   it('rejects an unknown option, a path without tests and a path in another suite', () => {
     assert.throws(() => select(['--grep']), /Unknown option '--grep'\n\nUsage/);
     assert.throws(() => select(['test/unit/nowhere']), /No test file matches/);
