@@ -1,10 +1,12 @@
 /** Asks for a moment, and shows this page as it was then. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { AT, addressAt } from '../api/past.ts';
 import { Dialog } from '../components/dialog.tsx';
+import { StackForm } from '../components/forms.tsx';
 import { MomentFields } from '../components/moment-fields.tsx';
+import { BodyText } from '../components/text.tsx';
 
 export default function MomentDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
@@ -15,17 +17,15 @@ export default function MomentDialog({ onClose }: { onClose(): void }) {
   };
   return (
     <Dialog opened title={t('past.open')} onClose={onClose}>
-      <form onSubmit={go}>
-        <Stack gap="md">
-          <Text size="sm">{t('past.explanation')}</Text>
-          <MomentFields label={t('past.moment')} initial={moment} onChange={setMoment} />
-          <Group justify="flex-end">
-            <Button type="submit" disabled={moment === ''}>
-              {t('past.show')}
-            </Button>
-          </Group>
-        </Stack>
-      </form>
+      <StackForm onSubmit={go} gap="md">
+        <BodyText>{t('past.explanation')}</BodyText>
+        <MomentFields label={t('past.moment')} initial={moment} onChange={setMoment} />
+        <Group justify="flex-end">
+          <Button type="submit" disabled={moment === ''}>
+            {t('past.show')}
+          </Button>
+        </Group>
+      </StackForm>
     </Dialog>
   );
 }

@@ -1,7 +1,6 @@
 /** An address that leads nowhere. */
-import { Button } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
+import { ButtonLink } from '../components/links.tsx';
 import { PageHeader } from '../components/page-head.tsx';
 
 export function NotFound() {
@@ -10,7 +9,7 @@ export function NotFound() {
     <PageHeader
       title={t('notFound.title')}
       lead={t('notFound.text')}
-      actions={<Button renderRoot={(props) => <Link to="/" {...props} />}>{t('notFound.home')}</Button>}
+      actions={<ButtonLink to="/">{t('notFound.home')}</ButtonLink>}
     />
   );
 }

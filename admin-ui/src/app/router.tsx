@@ -15,22 +15,30 @@ import { UnexpectedError } from './unexpected.tsx';
 
 const text = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
 
+type Search<Name extends string> = { [One in Name]?: string | undefined };
+
+/** Accepts these search parameters as text. Empty ones are dropped from the URL. */
+const texts =
+  <Name extends string>(...names: Name[]) =>
+  (search: Record<string, unknown>) =>
+    Object.fromEntries(names.map((name) => [name, text(search[name]) || undefined])) as Search<Name>;
+
 const FILTERS = ['from', 'to', 'rule', 'server', 'left', 'since', 'until'] as const;
 type MessageFilters = Partial<Record<(typeof FILTERS)[number], string>>;
 
-/** Of the search in mails; only those that are set stand in the address. */
+/** The message filters that are set. */
 const messageFilters = (search: Record<string, unknown>): MessageFilters =>
   Object.fromEntries(FILTERS.flatMap((name) => (text(search[name]) ? [[name, text(search[name])]] : [])));
 
-/** Of these names, those that are set. The router reads digits as a number. */
-const given =
+/** Like `texts`, but also accepts numbers, which is how the router parses digits. */
+const scalars =
   <Name extends string>(...names: Name[]) =>
-  (search: Record<string, unknown>): { [One in Name]?: string | undefined } =>
+  (search: Record<string, unknown>): Search<Name> =>
     Object.fromEntries(
       names.flatMap((name) => (search[name] ? [[name, text(String(search[name]))]] : [])),
     ) as never;
 
-type SetupSearch = { [Name in 'step' | 'from' | 'to']?: string | undefined } & { since?: number | undefined };
+type SetupSearch = Search<'step' | 'from' | 'to'> & { since?: number | undefined };
 
 const root = createRootRoute({
   component: AuthGate,
@@ -47,9 +55,8 @@ const mails = createRoute({
   getParentRoute: () => root,
   path: '/mails',
   validateSearch: (search: Record<string, unknown>) => ({
-    search: text(search.search) || undefined,
-    state: text(search.state) || undefined,
-    ...given('order')(search),
+    ...texts('search', 'state')(search),
+    ...scalars('order')(search),
     ...messageFilters(search),
   }),
   component: lazy(() => import('../pages/messages/messages-page.tsx'), 'MessagesPage'),
@@ -57,25 +64,20 @@ const mails = createRoute({
 const certificates = createRoute({
   getParentRoute: () => root,
   path: '/certificates',
-  validateSearch: (search: Record<string, unknown>) => ({
-    search: text(search.search) || undefined,
-    kind: text(search.kind) || undefined,
-  }),
+  validateSearch: texts('search', 'kind'),
   component: lazy(() => import('../pages/certificates/list/certificates-page.tsx'), 'CertificatesPage'),
 });
 const recovery = createRoute({
   getParentRoute: () => root,
   path: '/certificates/recovery',
-  validateSearch: (search: Record<string, unknown>) => ({ address: text(search.address) || undefined }),
+  validateSearch: texts('address'),
   component: lazy(() => import('../pages/certificates/recovery/recovery-page.tsx'), 'RecoveryPage'),
 });
 const systemSetup = createRoute({
   getParentRoute: () => root,
   path: '/system/setup',
   validateSearch: (search: Record<string, unknown>): SetupSearch => ({
-    step: text(search.step) || undefined,
-    from: text(search.from) || undefined,
-    to: text(search.to) || undefined,
+    ...texts('step', 'from', 'to')(search),
     since: typeof search.since === 'number' ? search.since : undefined,
   }),
   component: lazy(() => import('../pages/system/setup/setup-page.tsx'), 'SetupPage'),
@@ -83,25 +85,25 @@ const systemSetup = createRoute({
 const log = createRoute({
   getParentRoute: () => root,
   path: '/log',
-  validateSearch: given('search', 'actor', 'kind', 'from', 'to'),
+  validateSearch: scalars('search', 'actor', 'kind', 'from', 'to'),
   component: lazy(() => import('../pages/audit-log/audit-log-page.tsx'), 'AuditLogPage'),
 });
 const logDifference = createRoute({
   getParentRoute: () => root,
   path: '/log/difference',
-  validateSearch: given('from', 'to'),
+  validateSearch: scalars('from', 'to'),
   component: lazy(() => import('../pages/audit-log/changes-page.tsx'), 'ChangesPage'),
 });
 const logHistory = createRoute({
   getParentRoute: () => root,
   path: '/log/history',
-  validateSearch: given('of', 'id', 'organisation'),
+  validateSearch: scalars('of', 'id', 'organisation'),
   component: lazy(() => import('../pages/audit-log/history-page.tsx'), 'HistoryPage'),
 });
 const queue = createRoute({
   getParentRoute: () => root,
   path: '/mail-flow/queue',
-  validateSearch: given('search', 'state'),
+  validateSearch: scalars('search', 'state'),
   component: lazy(() => import('../pages/mail-flow/queue/queue-page.tsx'), 'QueuePage'),
 });
 const system = createRoute({ getParentRoute: () => root, path: '/system', component: FirstSystemPage });

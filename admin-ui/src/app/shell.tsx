@@ -1,6 +1,6 @@
 /** The frame around every page: where one is, where one can go, who one is. */
 
-import { AppShell, Box, Burger, Button, FocusTrap, Group, ScrollArea, Stack } from '@mantine/core';
+import { AppShell, Box, Burger, FocusTrap, Group, ScrollArea, Stack } from '@mantine/core';
 import {
   IconBook2,
   IconCertificate,
@@ -23,6 +23,7 @@ import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { AT } from '../api/past.ts';
 import { useSession, useSignOut } from '../auth/use-session.ts';
+import { SubtleButton } from '../components/buttons.tsx';
 import { Logo } from '../components/logo.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { Caption } from '../components/text.tsx';
@@ -140,14 +141,9 @@ export function Shell({ children }: { children: ReactNode }) {
                     .join(', ')}
                 </Caption>
               </Box>
-              <Button
-                variant="subtle"
-                size="compact-sm"
-                leftSection={<IconLogout size={16} aria-hidden />}
-                onClick={() => void signOut()}
-              >
+              <SubtleButton leftSection={<IconLogout size={16} aria-hidden />} onClick={() => void signOut()}>
                 {t('signOut')}
-              </Button>
+              </SubtleButton>
             </Group>
           </Stack>
         </AppShell.Navbar>

@@ -1,11 +1,12 @@
 /** Asks the operator to prove again who they are, the way they signed in. */
-import { Button, Stack, Text } from '@mantine/core';
+import { Button, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
+import { BodyText } from '../components/text.tsx';
 import { CredentialsForm } from './proof-form.tsx';
 import { beginProviderRedirect } from './provider-redirect.ts';
 import { useFactors } from './use-factors.ts';
@@ -21,7 +22,7 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
   return (
     <Dialog opened title={t('confirm.title')} onClose={() => onAnswer(false)}>
       <Stack>
-        <Text size="sm">{t('confirm.lead')}</Text>
+        <BodyText>{t('confirm.lead')}</BodyText>
         {method === 'provider' ? (
           <ConfirmAtProvider onAuthenticated={onAuthenticated} />
         ) : (

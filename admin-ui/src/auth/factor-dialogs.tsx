@@ -1,13 +1,15 @@
 /** Setting up an authenticator app or a passkey, and the recovery codes that come with the first of them. */
-import { Button, Code, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Button, Code, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { CopyTextButton } from '../components/copy-text-button.tsx';
 import { Dialog } from '../components/dialog.tsx';
+import { StackForm } from '../components/forms.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { RevealedSecret } from '../components/shown-password.tsx';
+import { BodyText } from '../components/text.tsx';
 import { useForm } from '../components/use-form.ts';
 import { createPasskey } from './passkeys.ts';
 import { useSession } from './use-session.ts';
@@ -36,23 +38,21 @@ function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogP
   const adding = useMutation({ mutationFn: () => add(form.values.typed), onSuccess: onAdded });
   return (
     <Dialog opened title={title} onClose={onClose}>
-      <form onSubmit={form.onSubmit(() => adding.mutate())}>
-        <Stack>
-          {children}
-          <TextInput
-            label={label}
-            {...form.field('typed')}
-            autoComplete="off"
-            maxLength={40}
-            required
-            data-autofocus
-          />
-          <ErrorNotice error={adding.error} />
-          <Button type="submit" loading={adding.isPending}>
-            {t('factors.setUp')}
-          </Button>
-        </Stack>
-      </form>
+      <StackForm onSubmit={form.onSubmit(() => adding.mutate())}>
+        {children}
+        <TextInput
+          label={label}
+          {...form.field('typed')}
+          autoComplete="off"
+          maxLength={40}
+          required
+          data-autofocus
+        />
+        <ErrorNotice error={adding.error} />
+        <Button type="submit" loading={adding.isPending}>
+          {t('factors.setUp')}
+        </Button>
+      </StackForm>
     </Dialog>
   );
 }
@@ -64,7 +64,7 @@ export function AppDialog({ begun, ...props }: AddingProps & { begun: Begun }) {
   const add = (code: string) => api.session.addApp.mutate({ ticket: begun.ticket, code });
   return (
     <AddDialog title={t('factors.addApp')} label={t('factors.firstCode')} add={add} {...props}>
-      <Text size="sm">{t('factors.scan')}</Text>
+      <BodyText>{t('factors.scan')}</BodyText>
       <img src={begun.picture} alt={t('factors.picture')} width={QR_PX} height={QR_PX} />
       <RevealedSecret password={begun.secret} />
     </AddDialog>
@@ -78,7 +78,7 @@ export function PasskeyDialog({ known, ...props }: AddingProps & { known: readon
     api.session.addPasskey.mutate({ ...(await createPasskey(operator, known)), name, page: location.origin });
   return (
     <AddDialog title={t('factors.addPasskey')} label={t('factors.passkeyName')} add={add} {...props}>
-      <Text size="sm">{t('factors.passkeyText', { page: location.origin })}</Text>
+      <BodyText>{t('factors.passkeyText', { page: location.origin })}</BodyText>
     </AddDialog>
   );
 }

@@ -1,17 +1,18 @@
 /** One's own second factors: which there are, another one, one less, new recovery codes. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
-import { SecondaryButton } from '../components/buttons.tsx';
+import { runs, SecondaryButton, SubtleButton } from '../components/buttons.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { QueryResult } from '../components/query-result.tsx';
 import { Surface } from '../components/surface.tsx';
-import { Caption, Hint, RowTitle } from '../components/text.tsx';
+import { BodyText, Caption, Hint, RowTitle } from '../components/text.tsx';
 import { formatDate } from '../components/time.tsx';
+import { useAction } from '../components/use-action.ts';
 import { AppDialog, PasskeyDialog, RecoveryCodes } from './factor-dialogs.tsx';
 import { supportsPasskeys } from './passkeys.ts';
 import { ACCOUNT_KEY, useFactors } from './use-factors.ts';
@@ -33,13 +34,10 @@ export function OwnFactors({ onSetUp }: { onSetUp?(): void }) {
 }
 
 function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const [codes, setCodes] = useState<readonly string[]>([]);
   const [addsPasskey, setAddsPasskey] = useState(false);
-  const app = useMutation({
-    mutationFn: () => api.session.beginApp.mutate({ host: location.hostname }),
-    gcTime: 0,
-  });
+  const app = useAction(() => api.session.beginApp.mutate({ host: location.hostname }));
   const onClose = (): void => {
     app.reset();
     setAddsPasskey(false);
@@ -56,7 +54,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
     onSetUp();
   };
   const { appSinceMs, passkeys, recoveryCodes: count } = factors;
-  const since = (atMs: number): string => t('factors.since', { day: formatDate(atMs, i18n.language) });
+  const since = (atMs: number): string => t('factors.since', { day: formatDate(atMs) });
   const remove = (factor: string) => () => api.session.removeFactor.mutate({ factor }).then(refresh);
   const renew = () => api.session.renewRecoveryCodes.mutate().then(onAdded);
   return (
@@ -82,11 +80,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
         </Hint>
         <ErrorNotice error={app.error} />
         <Group gap="sm">
-          {appSinceMs === null && (
-            <SecondaryButton loading={app.isPending} onClick={() => app.mutate()}>
-              {t('factors.addApp')}
-            </SecondaryButton>
-          )}
+          {appSinceMs === null && <SecondaryButton {...runs(app)}>{t('factors.addApp')}</SecondaryButton>}
           <SecondaryButton disabled={!supportsPasskeys()} onClick={() => setAddsPasskey(true)}>
             {t('factors.addPasskey')}
           </SecondaryButton>
@@ -117,16 +111,14 @@ function Line({ name, about, does, act }: LineProps) {
         <RowTitle>{name}</RowTitle>
         <Caption>{about}</Caption>
       </div>
-      <Button variant="subtle" size="compact-sm" aria-label={title} onClick={() => setConfirming(true)}>
+      <SubtleButton aria-label={title} onClick={() => setConfirming(true)}>
         {t(`factors.${does}`)}
-      </Button>
+      </SubtleButton>
       <Dialog opened={confirming} title={title} onClose={() => setConfirming(false)}>
         <Stack>
-          <Text size="sm">{t(`factors.${does}Text`)}</Text>
+          <BodyText>{t(`factors.${does}Text`)}</BodyText>
           <ErrorNotice error={acting.error} />
-          <Button loading={acting.isPending} onClick={() => acting.mutate()}>
-            {t(`factors.${does}`)}
-          </Button>
+          <Button {...runs(acting)}>{t(`factors.${does}`)}</Button>
         </Stack>
       </Dialog>
     </Group>

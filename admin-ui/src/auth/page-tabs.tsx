@@ -1,5 +1,8 @@
 /** Pages that belong together, as tabs above each of them: those that this operator may see. */
+import type { TabsProps } from '@mantine/core';
+import { Stack, Tabs } from '@mantine/core';
 import { Link, type LinkProps, Navigate } from '@tanstack/react-router';
+import type { ComponentType } from 'react';
 import { useTranslation } from 'react-i18next';
 import { useCan } from './use-session.ts';
 
@@ -37,4 +40,32 @@ export function PageTabs({ topic, tabs }: { topic: string; tabs: readonly PageTa
 export function FirstTab({ tabs }: { tabs: readonly PageTab[] }) {
   const can = useCan();
   return <Navigate to={tabs.find(({ needs }) => can(needs))?.to ?? '/'} replace />;
+}
+
+interface PanelTabsProps extends TabsProps {
+  readonly topic: string;
+  readonly tabs: readonly { readonly name: string; readonly content: ComponentType }[];
+}
+
+/** Tabs within one page. Only the selected tab's content is mounted. */
+export function PanelTabs({ topic, tabs, ...props }: PanelTabsProps) {
+  const { t } = useTranslation();
+  return (
+    <Tabs {...props} keepMounted={false}>
+      <Tabs.List>
+        {tabs.map(({ name }) => (
+          <Tabs.Tab key={name} value={name}>
+            {t(`${topic}.tab.${name}`)}
+          </Tabs.Tab>
+        ))}
+      </Tabs.List>
+      {tabs.map(({ name, content: Content }) => (
+        <Tabs.Panel key={name} value={name} pt="md">
+          <Stack gap="md">
+            <Content />
+          </Stack>
+        </Tabs.Panel>
+      ))}
+    </Tabs>
+  );
 }

@@ -1,11 +1,13 @@
 /** Password, then code or passkey; or a passkey alone. For the sign-in, and for proving again who one is. */
-import { Button, PasswordInput, Stack, Text, TextInput } from '@mantine/core';
+import { Button, PasswordInput, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { SecondaryButton } from '../components/buttons.tsx';
+import { StackForm } from '../components/forms.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
+import { BodyText } from '../components/text.tsx';
 import { useForm } from '../components/use-form.ts';
 import { signWithPasskey, supportsPasskeys } from './passkeys.ts';
 
@@ -51,58 +53,56 @@ export function CredentialsForm(props: CredentialsFormProps) {
   const { step, send, form, back } = useCredentials(props);
   const isBy = (by: string): boolean => send.isPending && send.variables === by;
   return (
-    <form onSubmit={form.onSubmit(() => send.mutate('typed'))}>
-      <Stack>
-        {step === null && signsIn && (
+    <StackForm onSubmit={form.onSubmit(() => send.mutate('typed'))}>
+      {step === null && signsIn && (
+        <TextInput
+          label={t('signIn.name')}
+          autoComplete="username"
+          autoCapitalize="none"
+          autoFocus
+          required
+          {...form.field('name')}
+        />
+      )}
+      {step === null ? (
+        <PasswordInput
+          label={t('signIn.password')}
+          autoComplete="current-password"
+          data-autofocus
+          required
+          {...form.field('password')}
+        />
+      ) : (
+        <>
+          <BodyText>{t(step.app ? 'secondStep.withApp' : 'secondStep.withoutApp')}</BodyText>
           <TextInput
-            label={t('signIn.name')}
-            autoComplete="username"
+            label={t('secondStep.code')}
+            autoComplete="one-time-code"
             autoCapitalize="none"
             autoFocus
             required
-            {...form.field('name')}
+            {...form.field('code')}
           />
-        )}
-        {step === null ? (
-          <PasswordInput
-            label={t('signIn.password')}
-            autoComplete="current-password"
-            data-autofocus
-            required
-            {...form.field('password')}
-          />
-        ) : (
-          <>
-            <Text size="sm">{t(step.app ? 'secondStep.withApp' : 'secondStep.withoutApp')}</Text>
-            <TextInput
-              label={t('secondStep.code')}
-              autoComplete="one-time-code"
-              autoCapitalize="none"
-              autoFocus
-              required
-              {...form.field('code')}
-            />
-          </>
-        )}
-        {send.data && (
-          <Rejection result={send.data} isPasskey={send.variables === 'passkey'} signsIn={signsIn} />
-        )}
-        <ErrorNotice error={send.error} />
-        <Button type="submit" loading={isBy('typed')}>
-          {t(signsIn ? 'signIn.action' : 'confirm.action')}
+        </>
+      )}
+      {send.data && (
+        <Rejection result={send.data} isPasskey={send.variables === 'passkey'} signsIn={signsIn} />
+      )}
+      <ErrorNotice error={send.error} />
+      <Button type="submit" loading={isBy('typed')}>
+        {t(signsIn ? 'signIn.action' : 'confirm.action')}
+      </Button>
+      {supportsPasskeys() && (step ? step.passkeys.length > 0 : offersPasskey) && (
+        <SecondaryButton loading={isBy('passkey')} onClick={() => send.mutate('passkey')}>
+          {t('secondStep.usePasskey')}
+        </SecondaryButton>
+      )}
+      {step && signsIn && (
+        <Button variant="subtle" onClick={back}>
+          {t('provider.back')}
         </Button>
-        {supportsPasskeys() && (step ? step.passkeys.length > 0 : offersPasskey) && (
-          <SecondaryButton loading={isBy('passkey')} onClick={() => send.mutate('passkey')}>
-            {t('secondStep.usePasskey')}
-          </SecondaryButton>
-        )}
-        {step && signsIn && (
-          <Button variant="subtle" onClick={back}>
-            {t('provider.back')}
-          </Button>
-        )}
-      </Stack>
-    </form>
+      )}
+    </StackForm>
   );
 }
 

@@ -1,7 +1,8 @@
 /** Sessions of operators, each with the way to end it. */
-import { Button, Group, Text } from '@mantine/core';
+import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';
+import { SubtleButton } from '../components/buttons.tsx';
 import { StatusBadge } from '../components/mark.tsx';
 import { RowList } from '../components/row-list.tsx';
 import { Caption, RowTitle } from '../components/text.tsx';
@@ -10,9 +11,8 @@ import { formatDateTime } from '../components/time.tsx';
 type Row = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & { readonly isThis?: boolean };
 
 export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((row: Row) => void) | null }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const methodOf = (row: Row): string => t(`sessions.method.${row.method}`);
-  const time = (atMs: number): string => formatDateTime(atMs, i18n.language);
   return (
     <RowList
       name={t('sessions.title')}
@@ -32,14 +32,13 @@ export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((ro
               {row.operator} · {row.address} · {methodOf(row)}
             </RowTitle>
             <Caption>
-              {t('sessions.opened')}: {time(row.openedAtMs)} · {t('sessions.used')}: {time(row.usedAtMs)}
+              {t('sessions.opened')}: {formatDateTime(row.openedAtMs)} · {t('sessions.used')}:{' '}
+              {formatDateTime(row.usedAtMs)}
             </Caption>
           </div>
           {row.isThis && <StatusBadge tone="good">{t('sessions.this')}</StatusBadge>}
           {!row.isThis && onEnd && (
-            <Button variant="subtle" size="compact-sm" onClick={() => onEnd(row)}>
-              {t('sessions.end')}
-            </Button>
+            <SubtleButton onClick={() => onEnd(row)}>{t('sessions.end')}</SubtleButton>
           )}
         </Group>
       )}

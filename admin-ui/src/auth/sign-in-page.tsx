@@ -5,7 +5,7 @@ import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
-import { SecondaryButton } from '../components/buttons.tsx';
+import { runs, SecondaryButton } from '../components/buttons.tsx';
 import { LogoSign } from '../components/logo.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
@@ -32,9 +32,7 @@ export function SignInPage() {
           </Text>
         </Stack>
         {ways?.provider && (
-          <SecondaryButton loading={trip.isPending} onClick={() => trip.mutate()}>
-            {t('provider.signIn', { name: ways.provider })}
-          </SecondaryButton>
+          <SecondaryButton {...runs(trip)}>{t('provider.signIn', { name: ways.provider })}</SecondaryButton>
         )}
         <ErrorNotice error={trip.error} />
         <div className="sg-surface" style={{ padding: 'var(--mantine-spacing-lg)' }}>

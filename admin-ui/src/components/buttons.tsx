@@ -1,6 +1,7 @@
 /** The button styles that recur on every page. */
-import { Button, type ButtonProps, type ElementProps } from '@mantine/core';
-import { IconPlus } from '@tabler/icons-react';
+import { ActionIcon, Button, type ButtonProps, type ElementProps, Group } from '@mantine/core';
+import { type Icon, IconPlus } from '@tabler/icons-react';
+import { ErrorNotice } from './notice.tsx';
 
 type Props = ButtonProps & ElementProps<'button', keyof ButtonProps>;
 
@@ -12,3 +13,43 @@ export const RowButton = (props: Props) => <Button variant="default" size="compa
 export const AddButton = (props: Props) => (
   <Button leftSection={<IconPlus size={16} aria-hidden />} {...props} />
 );
+
+/** A less prominent action on one row of a list. */
+export const SubtleButton = (props: Props) => <Button variant="subtle" size="compact-sm" {...props} />;
+
+interface IconButtonProps extends ElementProps<'button', 'color'> {
+  readonly icon: Icon;
+  readonly label: string;
+}
+
+export function IconButton({ icon: Icon, label, ...props }: IconButtonProps) {
+  return (
+    <ActionIcon variant="subtle" color="gray.7" aria-label={label} {...props}>
+      <Icon size={18} />
+    </ActionIcon>
+  );
+}
+
+interface RunnableAction {
+  readonly isPending: boolean;
+  readonly error: unknown;
+  mutate(): void;
+}
+
+/** Props for a button that runs an action and shows a spinner until it has finished. */
+export const runs = (action: RunnableAction) => ({
+  loading: action.isPending,
+  onClick: () => action.mutate(),
+});
+
+/** A button on a line of its own that runs an action, followed by the action's error, if any. */
+export function ActionButton({ action, ...props }: Props & { action: RunnableAction }) {
+  return (
+    <>
+      <Group>
+        <SecondaryButton {...runs(action)} {...props} />
+      </Group>
+      <ErrorNotice error={action.error} />
+    </>
+  );
+}

@@ -3,12 +3,12 @@
  *
  * A very long list becomes several files. One that does not hold everything says so in its name, which stays with it.
  */
-import { Box, Button } from '@mantine/core';
+import { Box } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { SecondaryButton } from './buttons.tsx';
+import { SecondaryButton, SubtleButton } from './buttons.tsx';
 import { type Column, type PartialRows, toCsv } from './list-view.ts';
 import { ErrorNotice, Notice } from './notice.tsx';
 import { saveBlob } from './save-file.ts';
@@ -47,16 +47,14 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
   const { count, gaps = [], rest, part = 0 } = saved ?? {};
   return (
     <>
-      <Button
-        variant="subtle"
-        size="compact-sm"
+      <SubtleButton
         leftSection={<IconDownload size={16} aria-hidden />}
         title={t('list.exportOf', { name })}
         loading={save.isPending}
         onClick={() => save.mutate({ part: 1, get: rows })}
       >
         {t('list.export')}
-      </Button>
+      </SubtleButton>
       {(rest || gaps.length > 0) && (
         <Box w="100%">
           <Notice tone="warn" title={t('list.notAll')}>

@@ -1,10 +1,12 @@
 /** Dialogs that submit a form. They own the buttons, the pending state and the error message. */
-import { Button, Group, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { Button, Group, Textarea, TextInput } from '@mantine/core';
 import type { FormEvent, KeyboardEvent, ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
 import { Dialog } from './dialog.tsx';
+import { StackForm } from './forms.tsx';
 import { ErrorNotice } from './notice.tsx';
+import { BodyText } from './text.tsx';
 import { type ActionEffects, useAction } from './use-action.ts';
 import { useForm } from './use-form.ts';
 
@@ -56,30 +58,28 @@ export function FormDialog<Result>(props: FormDialogProps<Result>) {
       {renderResult && action.isSuccess ? (
         renderResult(action.data, close)
       ) : (
-        <form onSubmit={submit}>
-          <Stack>
-            {explanation !== undefined && <Text size="sm">{explanation}</Text>}
-            {props.children}
-            <ErrorNotice error={action.error} />
-            <Group justify="flex-end">
-              <SecondaryButton onClick={close}>{t('cancel')}</SecondaryButton>
-              <Button
-                type="submit"
-                color={props.dangerous ? 'red.9' : 'seal'}
-                disabled={blocked}
-                loading={action.isPending}
-              >
-                {props.action ?? title}
-              </Button>
-            </Group>
-          </Stack>
-        </form>
+        <StackForm onSubmit={submit}>
+          {explanation !== undefined && <BodyText>{explanation}</BodyText>}
+          {props.children}
+          <ErrorNotice error={action.error} />
+          <Group justify="flex-end">
+            <SecondaryButton onClick={close}>{t('cancel')}</SecondaryButton>
+            <Button
+              type="submit"
+              color={props.dangerous ? 'red.9' : 'seal'}
+              disabled={blocked}
+              loading={action.isPending}
+            >
+              {props.action ?? title}
+            </Button>
+          </Group>
+        </StackForm>
       )}
     </Dialog>
   );
 }
 
-interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSubmit' | 'renderResult'> {
+export interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSubmit' | 'renderResult'> {
   /** Set to false if the reason is optional. */
   readonly needed?: boolean;
   /** Text that the user must type to confirm a change that is hard to undo. */

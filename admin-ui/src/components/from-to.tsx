@@ -1,8 +1,8 @@
 /** Two lines of a mail in a list: its sender and how long ago it was, and to whom it goes. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { RowTitle } from './text.tsx';
-import { RelativeTime } from './time.tsx';
+import { BodyText, RowTitle } from './text.tsx';
+import { RowTime } from './time.tsx';
 
 interface FromToProps {
   /** Empty or null: a mail without one. */
@@ -17,14 +17,12 @@ export function FromTo({ sender, recipients: [first = '', ...others], atMs }: Fr
     <>
       <Group justify="space-between" wrap="nowrap" gap="sm">
         <RowTitle truncate>{sender || t('mails.nullSender')}</RowTitle>
-        <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }} component="span">
-          <RelativeTime atMs={atMs} />
-        </Text>
+        <RowTime atMs={atMs} />
       </Group>
-      <Text size="sm" truncate>
+      <BodyText truncate>
         → {first}
         {others.length > 0 && ` ${t('mails.others', { count: others.length })}`}
-      </Text>
+      </BodyText>
     </>
   );
 }

@@ -1,33 +1,39 @@
 /** Which organisation: asked only where several share the gateway. */
+
 import { NativeSelect } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { api } from '../api/client.ts';
+import { organisationsQuery } from '../api/queries.ts';
 
 interface OrganisationSelectProps {
   readonly label: string;
   /** What is chosen where none is: all of them, or what they have in common. */
   readonly none: string;
+  /** Show it even if there is only one organisation. */
+  readonly always?: boolean;
   /** Empty: none. */
   readonly value: string;
   onChange(value: string): void;
 }
 
-export function OrganisationSelect({ label, none, value, onChange }: OrganisationSelectProps) {
+export function OrganisationSelect({ label, none, always, value, onChange }: OrganisationSelectProps) {
   const { t } = useTranslation();
-  const { data = [] } = useQuery({
-    queryKey: ['organisations'],
-    queryFn: () => api.organisations.list.query(),
-  });
-  if (data.length < 2) return null;
-  const nameOf = (name: string): string => (name === 'first' ? t('organisation.first') : name);
+  const { data = [] } = useQuery(organisationsQuery);
+  if (data.length < 2 && !always) return null;
   return (
     <NativeSelect
       label={label}
-      maw={360}
-      data={[{ value: '', label: none }, ...data.map(({ name }) => ({ value: name, label: nameOf(name) }))]}
+      maw={always ? undefined : 360}
+      data={[
+        { value: '', label: none },
+        ...data.map(({ name }) => ({ value: name, label: organisationName(name, t) })),
+      ]}
       value={value}
       onChange={(event) => onChange(event.currentTarget.value)}
     />
   );
 }
+
+export const organisationName = (name: string, t: TFunction): string =>
+  name === 'first' ? t('organisation.first') : name;

@@ -1,6 +1,7 @@
 /** Back and forth in a long list. */
-import { Group, Pagination, Text } from '@mantine/core';
+import { Group, Pagination } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { Hint } from './text.tsx';
 
 interface PagerProps {
   readonly page: number;
@@ -15,9 +16,7 @@ export function Pager({ page, total, pageRows, onPage }: PagerProps) {
   const pages = Math.ceil(total / pageRows);
   return (
     <Group justify="space-between" gap="sm">
-      <Text size="sm" c="dimmed" aria-live="polite">
-        {t('pager.total', { count: total })}
-      </Text>
+      <Hint aria-live="polite">{t('pager.total', { count: total })}</Hint>
       {pages > 1 && (
         <Pagination
           size="sm"

@@ -1,12 +1,13 @@
 /** How far the gateway has read its log for a past moment. */
-import { Progress, Stack, Text } from '@mantine/core';
+import { Progress, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { BodyText } from './text.tsx';
 
 export function ReadingLog({ done, total }: { readonly done: number; readonly total: number }) {
   const { t } = useTranslation();
   return (
     <Stack gap="xs" role="status">
-      <Text size="sm">{total === 0 ? t('past.waiting') : t('past.reading', { done, total })}</Text>
+      <BodyText>{total === 0 ? t('past.waiting') : t('past.reading', { done, total })}</BodyText>
       <Progress value={total === 0 ? 0 : (100 * done) / total} aria-label={t('past.waiting')} />
     </Stack>
   );

@@ -1,5 +1,5 @@
 /** A bordered area of a page with an optional heading. */
-import { Box, Group, Title } from '@mantine/core';
+import { Box, Group, Stack, type StackProps, Title } from '@mantine/core';
 import { type ReactNode, useId } from 'react';
 
 interface SurfaceProps {
@@ -26,5 +26,21 @@ export function Surface({ title, aside, flush = false, children }: SurfaceProps)
         {children}
       </Box>
     </section>
+  );
+}
+
+/** A surface that stacks its children vertically. */
+export function Card({
+  gap = 'sm',
+  align,
+  children,
+  ...surface
+}: SurfaceProps & Pick<StackProps, 'gap' | 'align'>) {
+  return (
+    <Surface {...surface}>
+      <Stack gap={gap} align={align}>
+        {children}
+      </Stack>
+    </Surface>
   );
 }

@@ -1,8 +1,9 @@
 /** The text styles that recur on every page. */
-import { Text, type TextProps } from '@mantine/core';
-import type { ReactNode } from 'react';
+import { DataList, Text, type TextProps } from '@mantine/core';
+import type { AriaAttributes, AriaRole, ReactNode } from 'react';
 
-interface StyledTextProps extends TextProps {
+interface StyledTextProps extends TextProps, AriaAttributes {
+  readonly role?: AriaRole;
   /** Allows a line break anywhere, for addresses, URLs and fingerprints. */
   readonly long?: boolean;
   readonly children: ReactNode;
@@ -11,6 +12,8 @@ interface StyledTextProps extends TextProps {
 function StyledText({ long, ...props }: StyledTextProps) {
   return <Text className={long ? 'sg-long' : undefined} {...props} />;
 }
+
+export const BodyText = (props: StyledTextProps) => <StyledText size="sm" {...props} />;
 
 /** Body text that may contain long unbroken strings. */
 export const LongText = (props: StyledTextProps) => <StyledText size="sm" long {...props} />;
@@ -23,3 +26,28 @@ export const RowTitle = (props: StyledTextProps) => <StyledText size="sm" fw={60
 
 /** Small print, such as the details below a row title. */
 export const Caption = (props: StyledTextProps) => <StyledText size="xs" c="dimmed" {...props} />;
+
+/** The name of an item that has its own section. */
+export const ItemTitle = (props: StyledTextProps) => <StyledText fw={600} long {...props} />;
+
+/** Protocol text, such as an SMTP reply or a DNS record. */
+export const MonoText = (props: StyledTextProps) => <StyledText size="xs" ff="monospace" long {...props} />;
+
+/** One entry of a `DataList`. */
+export function Fact({ label, children }: { label: string; children: ReactNode }) {
+  return (
+    <DataList.Item>
+      <DataList.ItemLabel>{label}</DataList.ItemLabel>
+      <DataList.ItemValue className="sg-long">{children}</DataList.ItemValue>
+    </DataList.Item>
+  );
+}
+
+/** Validation errors, which screen readers announce as they appear. */
+export function Problems({ problems }: { problems: readonly string[] }) {
+  return problems.map((problem) => (
+    <BodyText key={problem} c="var(--mantine-color-error)" role="alert">
+      {problem}
+    </BodyText>
+  ));
+}

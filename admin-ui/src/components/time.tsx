@@ -1,6 +1,7 @@
-/** Times and sizes in the reader's language. */
+/** Formats times, numbers and sizes in the current language. */
 
-import { Tooltip } from '@mantine/core';
+import { Text, Tooltip } from '@mantine/core';
+import i18next from 'i18next';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { AT } from '../api/past.ts';
@@ -14,18 +15,18 @@ const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
 const RELATIVE_UNTIL_MS = 7 * 86_400_000; // Beyond a week a date says more.
 const TICK_MS = 30_000;
 
-export function formatDateTime(atMs: number, language: string): string {
-  return new Intl.DateTimeFormat(language, { dateStyle: 'medium', timeStyle: 'medium' }).format(atMs);
+export function formatDateTime(atMs: number): string {
+  return new Intl.DateTimeFormat(i18next.language, { dateStyle: 'medium', timeStyle: 'medium' }).format(atMs);
 }
 
-export function formatDate(atMs: number, language: string): string {
-  return new Intl.DateTimeFormat(language, { dateStyle: 'medium' }).format(atMs);
+export function formatDate(atMs: number): string {
+  return new Intl.DateTimeFormat(i18next.language, { dateStyle: 'medium' }).format(atMs);
 }
 
-function relative(atMs: number, nowMs: number, language: string): string {
+function relative(atMs: number, nowMs: number): string {
   const distance = atMs - nowMs;
-  if (Math.abs(distance) > RELATIVE_UNTIL_MS) return formatDate(atMs, language);
-  const format = new Intl.RelativeTimeFormat(language, { numeric: 'auto' });
+  if (Math.abs(distance) > RELATIVE_UNTIL_MS) return formatDate(atMs);
+  const format = new Intl.RelativeTimeFormat(i18next.language, { numeric: 'auto' });
   for (const [unit, ms] of STEPS) {
     if (Math.abs(distance) >= ms) return format.format(Math.trunc(distance / ms), unit);
   }
@@ -34,27 +35,25 @@ function relative(atMs: number, nowMs: number, language: string): string {
 
 /** "3 minutes ago", the exact time on hover and for screen readers. At a past moment "ago" could be read in two ways. */
 export function RelativeTime({ atMs }: { atMs: number }) {
-  const { i18n } = useTranslation();
+  useTranslation(); // Renders again when the language changes.
   const [nowMs, setNowMs] = useState(Date.now);
   useEffect(() => {
     const timer = setInterval(() => setNowMs(Date.now()), TICK_MS);
     return () => clearInterval(timer);
   }, []);
   return (
-    <Tooltip label={formatDateTime(atMs, i18n.language)}>
+    <Tooltip label={formatDateTime(atMs)}>
       <time dateTime={new Date(atMs).toISOString()}>
-        {AT === null
-          ? relative(atMs, Math.max(nowMs, atMs), i18n.language)
-          : formatDateTime(atMs, i18n.language)}
+        {AT === null ? relative(atMs, Math.max(nowMs, atMs)) : formatDateTime(atMs)}
       </time>
     </Tooltip>
   );
 }
 
-export function formatBytes(bytes: number, language: string): string {
+export function formatBytes(bytes: number): string {
   const steps = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'] as const;
   const step = Math.min(steps.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, bytes)) / 10)));
-  return new Intl.NumberFormat(language, {
+  return new Intl.NumberFormat(i18next.language, {
     style: 'unit',
     unit: steps[step],
     unitDisplay: step === 0 ? 'long' : 'short', // The short form of a byte has no plural.
@@ -70,13 +69,25 @@ const DURATIONS: readonly [string, number][] = [
   ['millisecond', 1_000],
 ];
 
-export function formatDuration(us: number, language: string): string {
+export function formatDuration(us: number): string {
   const [unit, size] = DURATIONS.find(([, one]) => us >= one) ?? (['millisecond', 1_000] as const);
   const value = us / size;
-  return new Intl.NumberFormat(language, {
+  return new Intl.NumberFormat(i18next.language, {
     style: 'unit',
     unit,
     unitDisplay: 'short',
     maximumFractionDigits: value < 10 ? 1 : 0,
   }).format(value);
+}
+
+export const formatNumber = (value: number | string): string =>
+  Number(value).toLocaleString(i18next.language);
+
+/** The time at the right-hand end of a list row. */
+export function RowTime({ atMs }: { atMs: number }) {
+  return (
+    <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
+      <RelativeTime atMs={atMs} />
+    </Text>
+  );
 }

@@ -1,5 +1,8 @@
 /** Runs a change on the gateway, then confirms it with a toast and refetches the queries it affects. */
 import { type QueryKey, useMutation } from '@tanstack/react-query';
+import { useNavigate } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { isApiError } from '../api/client.ts';
 import { invalidate } from '../api/query-client.ts';
 import { toast } from './toast.tsx';
 
@@ -28,4 +31,18 @@ export function useAction<Result, Input = void>(
     onSuccess,
     gcTime: 0, // Inputs and results may hold secrets, so they must not outlive the component.
   });
+}
+
+/**
+ * Returns an error handler for calls that may need four-eyes approval. If the gateway has recorded a request for
+ * approval instead of acting, it says so and opens the approvals page. Any other error is rethrown.
+ */
+export function useApprovalRedirect(): (error: unknown) => void {
+  const { t } = useTranslation();
+  const navigate = useNavigate();
+  return (error) => {
+    if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
+    toast(t('approvals.asked'));
+    void navigate({ to: '/approvals' });
+  };
 }

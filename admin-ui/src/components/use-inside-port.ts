@@ -1,9 +1,9 @@
 /** The port on which this gateway takes mail from inside, for texts that name it. */
 import { useQuery } from '@tanstack/react-query';
-import { api } from '../api/client.ts';
+import { overviewQuery } from '../api/queries.ts';
 
 /** Dots while it is not known. */
 export function useInsidePort(): string {
-  const { data } = useQuery({ queryKey: ['overview'], queryFn: () => api.status.overview.query() });
+  const { data } = useQuery(overviewQuery);
   return String(data?.status.listeners.find(({ zone }) => zone === 'inside')?.port ?? '…');
 }

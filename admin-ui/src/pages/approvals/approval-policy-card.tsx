@@ -1,9 +1,10 @@
 /** For what two persons have to agree: offered to a company that has two, and changed with a reason. */
-import { Button, Checkbox, Group, Stack, Text } from '@mantine/core';
+import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
+import { approvalPolicyQuery } from '../../api/queries.ts';
 import type { ApprovalPolicy } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
@@ -11,14 +12,12 @@ import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 
 export function ApprovalPolicyCard() {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['approvals', 'policy'],
-    queryFn: () => api.approvals.policy.query(),
-  });
+  const query = useQuery(approvalPolicyQuery);
   return (
     <Surface title={t('consentPolicy.title')}>
       <QueryResult query={query}>{(policy) => <Policy policy={policy} />}</QueryResult>
@@ -48,7 +47,7 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
   };
   return (
     <Stack gap="sm">
-      <Text size="sm">{t('consentPolicy.text')}</Text>
+      <BodyText>{t('consentPolicy.text')}</BodyText>
       {!acts.some(canDemand) && <Notice tone="calm">{t('consentPolicy.alone')}</Notice>}
       {acts.map((act) => (
         <Checkbox
@@ -70,9 +69,7 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
         <Group>
           <Button onClick={() => setSaving(true)}>{t('consentPolicy.save')}</Button>
           <SecondaryButton onClick={() => setWanted(null)}>{t('cancel')}</SecondaryButton>
-          <Text size="sm" role="status">
-            {t('consentPolicy.unsaved')}
-          </Text>
+          <BodyText role="status">{t('consentPolicy.unsaved')}</BodyText>
         </Group>
       )}
       <ReasonDialog

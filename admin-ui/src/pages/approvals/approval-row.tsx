@@ -1,13 +1,13 @@
 /** One request for consent: what exactly, who asked and why, until when, and what can be done with it. */
-import { Anchor, Button, Group, Stack, Text } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
+import { Button, Group, Stack } from '@mantine/core';
 import { Fragment } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { ApprovalRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
+import { certificateLink, TextLink } from '../../components/links.tsx';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { BodyText, Caption, LongText, RowTitle } from '../../components/text.tsx';
 import { formatDateTime } from '../../components/time.tsx';
 
 export interface ApprovalDecision {
@@ -33,7 +33,7 @@ const PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
 const nameOf = (actor: string): string => actor.replace('operator/', '');
 
 export function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: ApprovalDecision): void }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const { decision, state } = row;
   const isOpen = state === 'waiting' || state === 'approved';
@@ -59,7 +59,7 @@ export function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one
         <LongText>
           {t('approvals.askedBy', {
             by: nameOf(row.askedBy),
-            at: formatDateTime(row.askedAtMs, i18n.language),
+            at: formatDateTime(row.askedAtMs),
           })}
           : “{row.reason}”
         </LongText>
@@ -67,20 +67,14 @@ export function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one
           <LongText>
             {t(state === 'declined' ? 'approvals.declinedBy' : 'approvals.approvedBy', {
               by: nameOf(decision.by),
-              at: formatDateTime(decision.atMs, i18n.language),
+              at: formatDateTime(decision.atMs),
             })}
             : “{decision.reason}”
           </LongText>
         )}
-        {isOpen && (
-          <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs, i18n.language) })}</Caption>
-        )}
+        {isOpen && <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs) })}</Caption>}
       </Stack>
-      {state === 'approved' && row.isOwn && (
-        <Text size="sm" mt="xs">
-          {t('approvals.yourTurn')}
-        </Text>
-      )}
+      {state === 'approved' && row.isOwn && <BodyText mt="xs">{t('approvals.yourTurn')}</BodyText>}
       {decides && (row.mayApprove || row.isOwn) && (
         <Group gap="xs" mt="sm">
           {state === 'waiting' && row.mayApprove && (
@@ -99,26 +93,21 @@ export function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one
 
 /** What can be looked at leads to its page. */
 function AboutValue({ name, value }: { name: string; value: string }) {
-  const { t, i18n } = useTranslation();
-  if (name === 'from') return formatDateTime(Date.parse(value), i18n.language);
+  const { t } = useTranslation();
+  if (name === 'from') return formatDateTime(Date.parse(value));
   const page = PAGES[name];
   if (page) {
     return (
-      <Anchor size="sm" renderRoot={(props) => <Link to={page} {...props} />}>
+      <TextLink size="sm" to={page}>
         {value}
-      </Anchor>
+      </TextLink>
     );
   }
   const [, technology, fingerprint] = /^(smime|openpgp)\/([0-9a-f]+)$/.exec(value) ?? [];
   if (!technology || !fingerprint) return t(`guardedAct.${value}`, value);
   return (
-    <Anchor
-      size="sm"
-      renderRoot={(props) => (
-        <Link to="/certificates/$technology/$fingerprint" params={{ technology, fingerprint }} {...props} />
-      )}
-    >
+    <TextLink size="sm" {...certificateLink(value)}>
       {t(`technology.${technology}`)} {fingerprint.slice(0, 16)}…
-    </Anchor>
+    </TextLink>
   );
 }

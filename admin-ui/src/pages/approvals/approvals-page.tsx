@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { approvalsQuery } from '../../api/queries.ts';
 import type { ApprovalRow } from '../../api/types.ts';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
@@ -12,7 +13,6 @@ import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { toast } from '../../components/toast.tsx';
 import { ApprovalPolicyCard } from './approval-policy-card.tsx';
 import { type ApprovalDecision, ApprovalItem } from './approval-row.tsx';
 
@@ -22,11 +22,7 @@ const PAST_ROWS = 50; // The gateway gives no more.
 export function ApprovalsPage() {
   const { t } = useTranslation();
   const [deciding, setDeciding] = useState<ApprovalDecision | null>(null);
-  const query = useQuery({
-    queryKey: ['approvals', 'list'],
-    queryFn: () => api.approvals.list.query(),
-    refetchInterval: REFRESH_MS,
-  });
+  const query = useQuery({ ...approvalsQuery, refetchInterval: REFRESH_MS });
   const isOpen = ({ state }: ApprovalRow): boolean => state === 'waiting' || state === 'approved';
   const list = (name: string, rows: readonly ApprovalRow[], isCut = false) => (
     <RowList
@@ -79,11 +75,6 @@ export function ApprovalsPage() {
 function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null; onClose(): void }) {
   const { t } = useTranslation();
   const decision = deciding?.decision ?? 'approve';
-  const perform = async (reason: string): Promise<void> => {
-    if (!deciding) return;
-    await api.approvals.decide.mutate({ id: deciding.row.id, decision, reason });
-    toast(t(`approvals.${decision}.done`));
-  };
   return (
     <ReasonDialog
       opened={deciding !== null}
@@ -92,7 +83,10 @@ function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null
       action={t(`approvals.${decision}.action`)}
       dangerous={decision === 'approve'}
       onClose={onClose}
-      onConfirm={perform}
+      onConfirm={async (reason) =>
+        deciding && api.approvals.decide.mutate({ id: deciding.row.id, decision, reason })
+      }
+      success={t(`approvals.${decision}.done`)}
       invalidates={[['approvals']]}
     />
   );

@@ -143,7 +143,7 @@ function Differences({ found: { from, to, events, total, rows } }: { found: Diff
 }
 
 function ChangeItem({ row }: { row: Row }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   return (
     <Stack className="sg-row" gap={6}>
       <Group justify="space-between" wrap="nowrap" align="flex-start" gap="sm">
@@ -160,7 +160,7 @@ function ChangeItem({ row }: { row: Row }) {
           <Anchor inherit underline="always" href={addressAt(position, '/log')} title={t('past.atPosition')}>
             #{position}
           </Anchor>{' '}
-          · {formatDateTime(atMs, i18n.language)} · {t(`event.${kind}`, kind)} · {actor}
+          · {formatDateTime(atMs)} · {t(`event.${kind}`, kind)} · {actor}
           {reason !== '' && ` · ${reason}`}
         </Caption>
       ))}

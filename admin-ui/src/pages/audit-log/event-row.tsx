@@ -1,16 +1,16 @@
 /** One event: what, to which thing, by whom, why; opened, all that is recorded of it. */
 
-import { Anchor, Collapse, Group, Text, UnstyledButton } from '@mantine/core';
+import { Anchor, Collapse, Group, UnstyledButton } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
 import { IconChevronRight } from '@tabler/icons-react';
-import { Link } from '@tanstack/react-router';
 import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
 import { addressAt } from '../../api/past.ts';
 import type { AuditRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { TextLink } from '../../components/links.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { formatDateTime, RelativeTime } from '../../components/time.tsx';
+import { formatDateTime, RowTime } from '../../components/time.tsx';
 import { eventTitle } from './event-title.ts';
 
 interface EventItemProps {
@@ -21,7 +21,7 @@ interface EventItemProps {
 }
 
 export function EventItem({ row, title, children }: EventItemProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const [opened, { toggle }] = useDisclosure(false);
   const id = useId();
   const can = useCan();
@@ -32,9 +32,7 @@ export function EventItem({ row, title, children }: EventItemProps) {
         <div style={{ minWidth: 0, flex: 1 }}>
           <Group justify="space-between" wrap="nowrap" gap="sm">
             <RowTitle long>{title ?? eventTitle(t, row)}</RowTitle>
-            <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
-              <RelativeTime atMs={row.atMs} />
-            </Text>
+            <RowTime atMs={row.atMs} />
           </Group>
           <Caption long>
             #{row.position} · {row.name === '' ? row.stream : `${row.name} (${row.stream})`} · {row.actor}
@@ -46,7 +44,7 @@ export function EventItem({ row, title, children }: EventItemProps) {
         <div className="sg-event-body">
           <Caption long>
             {t('log.recorded', {
-              time: formatDateTime(row.atMs, i18n.language),
+              time: formatDateTime(row.atMs),
               node: row.node,
               version: row.version,
               kind: row.kind,
@@ -62,14 +60,9 @@ export function EventItem({ row, title, children }: EventItemProps) {
               </Anchor>
             )}
             {can('audit.difference') && (
-              <Anchor
-                size="sm"
-                renderRoot={(props) => (
-                  <Link to="/log/difference" search={{ from: row.position }} {...props} />
-                )}
-              >
+              <TextLink size="sm" to="/log/difference" search={{ from: row.position }}>
                 {t('past.since')}
-              </Anchor>
+              </TextLink>
             )}
           </Group>
           {title ? children : <pre className="sg-source">{row.payload}</pre>}

@@ -1,8 +1,8 @@
 /** All that happened to one certificate, key, person, rule or operator, the newest first. */
-import { Anchor, Button, Group, NativeSelect, Text, TextInput } from '@mantine/core';
+import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { getRouteApi, Link } from '@tanstack/react-router';
+import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { HistorySubject } from '../../auth/history-link.tsx';
@@ -18,6 +18,9 @@ import { AuditLogTabs } from './audit-log-tabs.tsx';
 import { eventColumns } from './event-columns.ts';
 import { EventItem } from './event-row.tsx';
 import '../policy/policy.css';
+import { InlineForm } from '../../components/forms.tsx';
+import { TextLink } from '../../components/links.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 
 const SUBJECT_KINDS: readonly HistorySubject['of'][] = ['rule', 'person', 'operator', 'certificate', 'key'];
@@ -56,28 +59,26 @@ function SubjectForm({ thing }: { thing: HistorySubject }) {
     void navigate({ search: { of, id: id.trim(), organisation: of === 'rule' ? organisation : undefined } });
   });
   return (
-    <form onSubmit={show}>
-      <Group align="flex-end" gap="sm">
-        <NativeSelect
-          flex="1 1 140px"
-          label={t('past.history.what')}
-          data={SUBJECT_KINDS.map((value) => ({ value, label: t(`past.thing.${value}`) }))}
-          {...form.field('of')}
+    <InlineForm onSubmit={show}>
+      <NativeSelect
+        flex="1 1 140px"
+        label={t('past.history.what')}
+        data={SUBJECT_KINDS.map((value) => ({ value, label: t(`past.thing.${value}`) }))}
+        {...form.field('of')}
+      />
+      <TextInput flex="3 1 220px" label={t('past.history.id')} maxLength={320} {...form.field('id')} />
+      {of === 'rule' && (
+        <OrganisationSelect
+          label={t('organisation.whoseRules')}
+          none={t('organisation.commonRules')}
+          value={organisation ?? ''}
+          onChange={(name) => form.setValues({ organisation: name || undefined })}
         />
-        <TextInput flex="3 1 220px" label={t('past.history.id')} maxLength={320} {...form.field('id')} />
-        {of === 'rule' && (
-          <OrganisationSelect
-            label={t('organisation.whoseRules')}
-            none={t('organisation.commonRules')}
-            value={organisation ?? ''}
-            onChange={(name) => form.setValues({ organisation: name || undefined })}
-          />
-        )}
-        <Button type="submit" disabled={id.trim() === ''}>
-          {t('past.show')}
-        </Button>
-      </Group>
-    </form>
+      )}
+      <Button type="submit" disabled={id.trim() === ''}>
+        {t('past.show')}
+      </Button>
+    </InlineForm>
   );
 }
 
@@ -114,15 +115,11 @@ function History({ thing }: { thing: HistorySubject }) {
             />
           </Surface>
           {thing.of === 'operator' && (
-            <Text size="sm">
-              <Anchor
-                renderRoot={(props) => (
-                  <Link to="/log" search={{ actor: `operator/${thing.id}` }} {...props} />
-                )}
-              >
+            <BodyText>
+              <TextLink to="/log" search={{ actor: `operator/${thing.id}` }}>
                 {t('past.history.doneBy', { name: thing.id })}
-              </Anchor>
-            </Text>
+              </TextLink>
+            </BodyText>
           )}
         </>
       )}

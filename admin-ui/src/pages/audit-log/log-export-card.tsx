@@ -1,12 +1,12 @@
 /** The whole log as a signed file. The browser fetches it by itself, so it may be of any size. */
-import { Group, Stack } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { Card } from '../../components/surface.tsx';
 import { Hint } from '../../components/text.tsx';
 
 async function download(reason: string): Promise<void> {
@@ -22,13 +22,11 @@ export function LogExportCard() {
   const [confirming, setConfirming] = useState(false);
   if (!can('logExport.begin')) return null;
   return (
-    <Surface title={t('logExport.title')}>
-      <Stack gap="sm">
-        <Hint>{t('logExport.text')}</Hint>
-        <Group>
-          <SecondaryButton onClick={() => setConfirming(true)}>{t('logExport.action')}</SecondaryButton>
-        </Group>
-      </Stack>
+    <Card title={t('logExport.title')}>
+      <Hint>{t('logExport.text')}</Hint>
+      <Group>
+        <SecondaryButton onClick={() => setConfirming(true)}>{t('logExport.action')}</SecondaryButton>
+      </Group>
       <ReasonDialog
         opened={confirming}
         title={t('logExport.action')}
@@ -38,6 +36,6 @@ export function LogExportCard() {
         onClose={() => setConfirming(false)}
         onConfirm={download}
       />
-    </Surface>
+    </Card>
   );
 }

@@ -8,6 +8,7 @@ import { saveFile } from '../../components/save-file.ts';
 import { LongText } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
+import { formatFingerprint } from './short-name.ts';
 
 export type Decision = 'trusted' | 'distrusted' | 'revoke' | 'renew' | 'saveRevocation';
 type RevocationReason = Parameters<typeof api.certificates.revoke.mutate>[0]['why'];
@@ -58,7 +59,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
     >
       {shown === 'trusted' && (
         <LongText>
-          {t('certificate.fingerprint')} <code>{certificate.fingerprint.replace(/.{4}(?=.)/g, '$& ')}</code>
+          {t('certificate.fingerprint')} <code>{formatFingerprint(certificate.fingerprint)}</code>
         </LongText>
       )}
       {shown === 'trusted' && certificate.technology === 'openpgp' && (

@@ -1,10 +1,11 @@
 /** Import by dropping files, or choosing them: what is in them to compare first, then what was imported, entry by entry. */
-import { Anchor, Button, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
+import { Button, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { errorText } from '../../api/error-text.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
+import { InlineForm, StackForm } from '../../components/forms.tsx';
+import { TextLink } from '../../components/links.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { Dropzone } from './dropzone.tsx';
@@ -23,13 +24,9 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
     <Dialog opened={opened} onClose={close} title={t('import.title')} size="lg">
       <Stack>
         <Dropzone busy={isPending} onFiles={importing.choose} />
-        <Anchor
-          size="sm"
-          onClick={close}
-          renderRoot={(props) => <Link to="/certificates/import" {...props} />}
-        >
+        <TextLink size="sm" onClick={close} to="/certificates/import">
           {t('importMany.open')}
-        </Anchor>
+        </TextLink>
         {files.map((one) => (
           <OneFile
             key={one.file.name}
@@ -78,17 +75,15 @@ function Confirm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string)
   const { t } = useTranslation();
   const form = useForm({ reason: '' });
   return (
-    <form onSubmit={form.onSubmit(() => onConfirm(form.values.reason.trim()))}>
-      <Stack gap="xs">
-        <Notice tone="calm">{t('import.compare')}</Notice>
-        <Group align="flex-end">
-          <TextInput flex={1} label={t('import.reason')} {...form.field('reason')} maxLength={500} />
-          <Button type="submit" loading={busy}>
-            {t('import.confirm')}
-          </Button>
-        </Group>
-      </Stack>
-    </form>
+    <StackForm onSubmit={form.onSubmit(() => onConfirm(form.values.reason.trim()))} gap="xs">
+      <Notice tone="calm">{t('import.compare')}</Notice>
+      <Group align="flex-end">
+        <TextInput flex={1} label={t('import.reason')} {...form.field('reason')} maxLength={500} />
+        <Button type="submit" loading={busy}>
+          {t('import.confirm')}
+        </Button>
+      </Group>
+    </StackForm>
   );
 }
 
@@ -105,20 +100,18 @@ function AskPassword({ name, tried, busy, onPassword }: AskPasswordProps) {
   const form = useForm({ password: '' });
   const { password } = form.values;
   return (
-    <form onSubmit={form.onSubmit(() => onPassword(password))}>
-      <Group align="flex-end">
-        <PasswordInput
-          flex={1}
-          label={t('import.password', { name })}
-          error={tried !== '' && tried === password && !busy ? t('import.wrongPassword') : null}
-          {...form.field('password')}
-          autoComplete="off"
-          autoFocus
-        />
-        <Button type="submit" loading={busy}>
-          {t('import.again')}
-        </Button>
-      </Group>
-    </form>
+    <InlineForm onSubmit={form.onSubmit(() => onPassword(password))} gap="md">
+      <PasswordInput
+        flex={1}
+        label={t('import.password', { name })}
+        error={tried !== '' && tried === password && !busy ? t('import.wrongPassword') : null}
+        {...form.field('password')}
+        autoComplete="off"
+        autoFocus
+      />
+      <Button type="submit" loading={busy}>
+        {t('import.again')}
+      </Button>
+    </InlineForm>
   );
 }

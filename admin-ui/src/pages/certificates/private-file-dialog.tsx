@@ -1,14 +1,15 @@
 /** A file with private keys, under a password; asked for first where two persons have to agree. */
-import { Anchor, PasswordInput } from '@mantine/core';
+import { PasswordInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { Link, useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api, isApiError } from '../../api/client.ts';
+import { approvalPolicyQuery, approvalsQuery } from '../../api/queries.ts';
 import { invalidate } from '../../api/query-client.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { TextLink } from '../../components/links.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { saveFile } from '../../components/save-file.ts';
 import { toast } from '../../components/toast.tsx';
+import { useApprovalRedirect } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 
 const PASSWORD_CHARS_MIN = 8; // The server's own limit for a file with a private key.
@@ -26,17 +27,9 @@ interface PrivateFileDialogProps {
 
 /** How far the consent is that this export may need. */
 function useApproval(about: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
-  const policy = useQuery({
-    queryKey: ['approvals', 'policy'],
-    queryFn: () => api.approvals.policy.query(),
-    enabled: opened,
-  });
+  const policy = useQuery({ ...approvalPolicyQuery, enabled: opened });
   const isDemanded = policy.data?.demandedFor.includes('export-private-key') ?? false;
-  const requests = useQuery({
-    queryKey: ['approvals', 'list'],
-    queryFn: () => api.approvals.list.query(),
-    enabled: opened && isDemanded,
-  });
+  const requests = useQuery({ ...approvalsQuery, enabled: opened && isDemanded });
   if (!isDemanded) return 'not-needed';
   const own = requests.data?.filter((row) => row.isOwn && row.about.key === about) ?? [];
   if (own.some(({ state }) => state === 'approved')) return 'approved';
@@ -45,7 +38,7 @@ function useApproval(about: string, opened: boolean): 'not-needed' | 'to-ask' | 
 
 export function PrivateFileDialog(props: PrivateFileDialogProps) {
   const { t } = useTranslation();
-  const navigate = useNavigate();
+  const redirectForApproval = useApprovalRedirect();
   const form = useForm({ password: '' });
   const { password } = form.values;
   const consent = useApproval(props.about, props.opened);
@@ -56,9 +49,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
       saveFile(await props.onSave(gives ? password : '', reason));
       toast(t('export.saved'));
     } catch (error) {
-      if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
-      toast(t('approvals.asked'));
-      void navigate({ to: '/approvals' });
+      redirectForApproval(error);
     } finally {
       await invalidate(['approvals']);
     }
@@ -78,9 +69,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
       {consent === 'to-ask' && <Notice tone="calm">{t('approvals.needed')}</Notice>}
       {consent === 'waiting' && (
         <Notice tone="warn" title={t('approvals.stillWaiting')}>
-          <Anchor renderRoot={(anchor) => <Link to="/approvals" {...anchor} />}>
-            {t('approvals.toRequests')}
-          </Anchor>
+          <TextLink to="/approvals">{t('approvals.toRequests')}</TextLink>
         </Notice>
       )}
       {gives && (

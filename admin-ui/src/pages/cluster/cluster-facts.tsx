@@ -3,15 +3,13 @@ import { DataList } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
 import { Surface } from '../../components/surface.tsx';
+import { Fact } from '../../components/text.tsx';
 
 export function ClusterFacts({ status }: { status: ClusterStatus }) {
   const { t } = useTranslation();
   const role = status.members.find(({ isSelf }) => isSelf)?.role;
   const item = (label: string, value: React.ReactNode) => (
-    <DataList.Item>
-      <DataList.ItemLabel>{t(`cluster.fact.${label}`)}</DataList.ItemLabel>
-      <DataList.ItemValue className="sg-long">{value}</DataList.ItemValue>
-    </DataList.Item>
+    <Fact label={t(`cluster.fact.${label}`)}>{value}</Fact>
   );
   return (
     <Surface title={t('cluster.thisOne')}>

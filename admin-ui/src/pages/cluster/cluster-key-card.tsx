@@ -1,5 +1,5 @@
 /** Where the cluster key lives, what is missing before it can move into security modules, and the move. */
-import { Code, Group, List, Stack, Text } from '@mantine/core';
+import { Code, Group, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -11,8 +11,8 @@ import { SecondaryButton } from '../../components/buttons.tsx';
 import { CopyTextButton } from '../../components/copy-text-button.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { Surface } from '../../components/surface.tsx';
-import { Hint } from '../../components/text.tsx';
+import { Card } from '../../components/surface.tsx';
+import { BodyText, Hint } from '../../components/text.tsx';
 
 const REFRESH_MS = 5_000;
 const MOVING_MS = 1_000;
@@ -28,29 +28,27 @@ export function ClusterKeyCard() {
   const { home, move, gateways, missing, surplus } = data;
   const hasTokens = home === 'token' || gateways.some(({ token }) => token !== null);
   return (
-    <Surface title={t('clusterKey.title')}>
-      <Stack>
-        <Text size="sm">
-          {t('clusterKey.lead')} {t(`clusterKey.${home}`)}
-        </Text>
-        {move && (
-          <Text size="sm" role="status">
-            {t(move.to === 'token' ? 'clusterKey.moveToToken' : 'clusterKey.moveToSoftware')}{' '}
-            {move.progress && t('clusterKey.progress', { ...move.progress })}
-          </Text>
-        )}
-        {move?.problem && <Notice tone="warn">{t('clusterKey.waits', { problem: move.problem })}</Notice>}
-        {!hasTokens && <Hint>{t('clusterKey.setUp')}</Hint>}
-        {hasTokens && <Missing missing={missing} isFirst={home === 'software' && !move} />}
-        {surplus.map(({ gateway, sha256 }) => (
-          <div key={`${gateway} ${sha256}`}>
-            <Text size="sm">{t('clusterKey.surplus', { gateway })}</Text>
-            <Command text={`sealgate hsm distrust ${sha256}`} />
-          </div>
-        ))}
-        {hasTokens && !move && <Move to={home === 'token' ? 'software' : 'token'} missing={missing} />}
-      </Stack>
-    </Surface>
+    <Card title={t('clusterKey.title')} gap="md">
+      <BodyText>
+        {t('clusterKey.lead')} {t(`clusterKey.${home}`)}
+      </BodyText>
+      {move && (
+        <BodyText role="status">
+          {t(move.to === 'token' ? 'clusterKey.moveToToken' : 'clusterKey.moveToSoftware')}{' '}
+          {move.progress && t('clusterKey.progress', { ...move.progress })}
+        </BodyText>
+      )}
+      {move?.problem && <Notice tone="warn">{t('clusterKey.waits', { problem: move.problem })}</Notice>}
+      {!hasTokens && <Hint>{t('clusterKey.setUp')}</Hint>}
+      {hasTokens && <Missing missing={missing} isFirst={home === 'software' && !move} />}
+      {surplus.map(({ gateway, sha256 }) => (
+        <div key={`${gateway} ${sha256}`}>
+          <BodyText>{t('clusterKey.surplus', { gateway })}</BodyText>
+          <Command text={`sealgate hsm distrust ${sha256}`} />
+        </div>
+      ))}
+      {hasTokens && !move && <Move to={home === 'token' ? 'software' : 'token'} missing={missing} />}
+    </Card>
   );
 }
 
@@ -59,7 +57,7 @@ function Missing({ missing, isFirst }: { missing: MasterKeyStatus['missing']; is
   if (missing.length === 0) return null;
   return (
     <>
-      <Text size="sm">{t(isFirst ? 'clusterKey.first' : 'clusterKey.missing')}</Text>
+      <BodyText>{t(isFirst ? 'clusterKey.first' : 'clusterKey.missing')}</BodyText>
       <List type="ordered" size="sm" spacing="sm">
         {missing.map(({ gateway, trust, lacks, givesKeyAway }) => (
           <List.Item key={`${gateway} ${trust?.gateway}`}>

@@ -1,9 +1,10 @@
 /** How the cluster is, in plain words: what it means for mail and for changes, and what to do. */
-import { Stack, Text } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterCondition, MemberSummary } from '../../api/types.ts';
 import type { Tone } from '../../components/mark.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { BodyText } from '../../components/text.tsx';
 
 export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
   well: 'good',
@@ -33,11 +34,11 @@ export function ConditionNotice({ condition, members, reason }: ConditionNoticeP
     <Notice tone={CONDITION_TONES[condition]} title={t(`clusterCondition.${condition}.title`, { names })}>
       <Stack gap={4}>
         {(['mail', 'changes'] as const).map((what) => (
-          <Text key={what} size="sm">
+          <BodyText key={what}>
             <b>{t(`clusterCondition.${what}`)}</b> {t(`clusterCondition.${condition}.${what}`, { names })}
-          </Text>
+          </BodyText>
         ))}
-        {reason !== '' && <Text size="sm">{t('clusterCondition.reason', { reason })}</Text>}
+        {reason !== '' && <BodyText>{t('clusterCondition.reason', { reason })}</BodyText>}
       </Stack>
     </Notice>
   );

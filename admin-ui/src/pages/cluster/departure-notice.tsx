@@ -1,10 +1,11 @@
 /** A gateway was told to give away its mails: how far it is, or why it did not come about, and the way back. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterDeparture } from '../../api/types.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
+import { runs, SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { DrainProgress } from './drain-progress.tsx';
 
@@ -25,13 +26,13 @@ export function DepartureNotice({ departure, canStay }: DepartureNoticeProps) {
   const again = aim === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
   return (
     <Notice tone="warn" title={t(isUnderWay ? 'cluster.drain.title' : 'cluster.drain.stays', { name })}>
-      {isUnderWay ? <DrainProgress node={node} /> : <Text size="sm">{givenUp}</Text>}
-      <Text size="sm">{t(isUnderWay ? `cluster.drain.${aim}` : again)}</Text>
-      <Text size="sm">{t('cluster.replace.why', { reason })}</Text>
+      {isUnderWay ? <DrainProgress node={node} /> : <BodyText>{givenUp}</BodyText>}
+      <BodyText>{t(isUnderWay ? `cluster.drain.${aim}` : again)}</BodyText>
+      <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
       <ErrorNotice error={stay.error} />
       {canStay && (
         <Group mt="xs">
-          <SecondaryButton size="xs" loading={stay.isPending} onClick={() => stay.mutate()}>
+          <SecondaryButton size="xs" {...runs(stay)}>
             {t(isUnderWay ? 'cluster.drain.stay' : 'close')}
           </SecondaryButton>
         </Group>

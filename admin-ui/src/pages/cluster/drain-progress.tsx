@@ -1,9 +1,9 @@
 /** How far a gateway is with giving away its mails, in one sentence; nothing while it does not say. */
-import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { BodyText } from '../../components/text.tsx';
 
 const REFRESH_MS = 2_000;
 
@@ -19,9 +19,5 @@ export function DrainProgress({ node }: { node: string }) {
   if (!data) return null;
   const { left, handedOver, waitsFor } = data;
   const far = t('cluster.drain.left', { count: left, handedOver });
-  return (
-    <Text size="sm" aria-live="polite">
-      {waitsFor === '' ? far : `${far} (${waitsFor})`}
-    </Text>
-  );
+  return <BodyText aria-live="polite">{waitsFor === '' ? far : `${far} (${waitsFor})`}</BodyText>;
 }

@@ -6,6 +6,7 @@ import type { ClusterMember, MemberSummary } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { formatNumber } from '../../components/time.tsx';
 
 interface MemberItemProps {
   readonly member: ClusterMember;
@@ -17,10 +18,10 @@ interface MemberItemProps {
 }
 
 export function MemberItem({ member, members, onDrain, onRemove, onReplace }: MemberItemProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const facts = [member.site, member.peerAddress, member.version, member.node].filter((fact) => fact !== '');
   const states = [
-    ...describeLog(member, t, i18n.language),
+    ...describeLog(member, t),
     ...describeEtcd(member, t),
     ...describeSpool(member, members, t),
   ];
@@ -63,14 +64,14 @@ export function Presence({ member: { alive } }: { member: MemberSummary }) {
   return <StatusBadge tone={tone}>{t(`presence.${word}`)}</StatusBadge>;
 }
 
-function describeLog({ role, position, behind }: ClusterMember, t: TFunction, language: string): string[] {
+function describeLog({ role, position, behind }: ClusterMember, t: TFunction): string[] {
   if (role === 'witness') return [];
   if (position === null || behind === null) return [t('cluster.position.unknown')];
-  const at = Number(position).toLocaleString(language);
+  const at = formatNumber(position);
   return [
     behind === 0
       ? t('cluster.position.newest', { at })
-      : t('cluster.position.behind', { at, count: behind, events: behind.toLocaleString(language) }),
+      : t('cluster.position.behind', { at, count: behind, events: formatNumber(behind) }),
   ];
 }
 

@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next';
 import type { ClusterStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import type { Tone } from '../../components/mark.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
@@ -104,23 +105,17 @@ function Recovery({ status, onOpen }: MembersProps) {
 function Sentences({ status, nameOf }: { status: ClusterStatus; nameOf: (node: string) => string }) {
   const { t } = useTranslation();
   const { progress, warnings, advice, divergences } = status;
+  const notices = (texts: readonly string[], tone: Tone, title: string) =>
+    texts.map((text) => (
+      <Notice key={text} tone={tone} title={title}>
+        {text}
+      </Notice>
+    ));
   return (
     <>
-      {progress.map((step) => (
-        <Notice key={step} tone="calm" title={t('cluster.progress')}>
-          {step}
-        </Notice>
-      ))}
-      {warnings.map((warning) => (
-        <Notice key={warning} tone="warn" title={t('cluster.warning')}>
-          {warning}
-        </Notice>
-      ))}
-      {advice.map((sentence) => (
-        <Notice key={sentence} tone="calm" title={t('cluster.advice')}>
-          {sentence}
-        </Notice>
-      ))}
+      {notices(progress, 'calm', t('cluster.progress'))}
+      {notices(warnings, 'warn', t('cluster.warning'))}
+      {notices(advice, 'calm', t('cluster.advice'))}
       {divergences.map(({ node, generation, from, events }) => (
         <Notice
           key={`${node} ${generation}`}

@@ -1,23 +1,25 @@
 /** Begins a new generation on this gateway, after most voters are lost for good: who is off, and that it is sure. */
-import { Checkbox, Stack, Text, TextInput } from '@mantine/core';
+import { Checkbox, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { approvalPolicyQuery } from '../../api/queries.ts';
 import type { ClusterStatus } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 
 export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): void }) {
   const { t } = useTranslation();
-  const [dead, setDead] = useState<readonly string[]>([]);
+  const [dead, setDead] = useState<string[]>([]);
   const others = status.members.filter(({ isSelf }) => !isSelf);
   /** A database of the operator's own can have lost what it held, with all gateways there. */
   const isExternal = status.external !== '';
   const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
   const form = useForm({ name: '', password: '', code: '' });
-  const policy = useQuery({ queryKey: ['approvals', 'policy'], queryFn: () => api.approvals.policy.query() });
+  const policy = useQuery(approvalPolicyQuery);
   const needsTwo = policy.data?.demandedFor.includes('recover-cluster') ?? false;
   return (
     <ReasonDialog
@@ -30,7 +32,7 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
       onClose={onClose}
       onConfirm={(reason) =>
         api.cluster.recover.mutate({
-          confirmDead: [...dead],
+          confirmDead: dead,
           ...(needsTwo && { second: form.values }),
           reason,
         })
@@ -42,18 +44,14 @@ export function RecoverDialog({ status, onClose }: { status: ClusterStatus; onCl
         <Notice tone="bad" title={t('cluster.recover.sure')}>
           {t('cluster.recover.sureText')}
         </Notice>
-        <Checkbox.Group
-          label={t('cluster.recover.dead')}
-          value={[...dead]}
-          onChange={(nodes: string[]) => setDead(nodes)}
-        >
+        <Checkbox.Group label={t('cluster.recover.dead')} value={dead} onChange={setDead}>
           <Stack gap="xs" mt="xs">
             {others.map(({ node, name, site }) => (
               <Checkbox key={node} value={node} label={site === '' ? name : `${name} (${site})`} />
             ))}
           </Stack>
         </Checkbox.Group>
-        <Text size="sm">{t(isExternal ? 'cluster.recover.external' : 'cluster.recover.follow')}</Text>
+        <BodyText>{t(isExternal ? 'cluster.recover.external' : 'cluster.recover.follow')}</BodyText>
         {needsTwo && (
           <>
             <TextInput

@@ -1,11 +1,11 @@
 /** Another member in the place of one: what that does, in which order, and that it is wanted. */
-import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterMember } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { StepList } from './step-list.tsx';
 
 interface ReplaceDialogProps {
@@ -38,7 +38,7 @@ export function ReplaceDialog({ member: { node, name }, onClose, onBegun }: Repl
         {({ steps, spare }) => (
           <>
             <StepList steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))} />
-            <Text size="sm">{t('cluster.replace.later')}</Text>
+            <BodyText>{t('cluster.replace.later')}</BodyText>
           </>
         )}
       </QueryResult>

@@ -2,19 +2,19 @@
  * A replacement that has begun: its steps, how far it is, and what is to be done by an operator: to let the new machine in,
  * and to say whether mails are to be waited for that do not go. The cluster does the rest, whether this is open or not.
  */
-import { Button, Checkbox, Group, Stack, Text, Timeline } from '@mantine/core';
-import { IconCheck } from '@tabler/icons-react';
-import { useState } from 'react';
+import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ClusterReplacement, ClusterStatus } from '../../api/types.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
+import { runs, SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { Hint, LongText } from '../../components/text.tsx';
+import { BodyText, Hint } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
 import { DrainProgress } from './drain-progress.tsx';
 import { stageText } from './stage-text.ts';
+import { StepTimeline } from './step-list.tsx';
 import { JoinToken } from './token-shown.tsx';
 
 interface ReplacementDialogProps {
@@ -25,17 +25,22 @@ interface ReplacementDialogProps {
 
 export function ReplacementDialog({ replacement, status, onClose }: ReplacementDialogProps) {
   const { t } = useTranslation();
-  const { name, node, reason, now } = replacement;
+  const { name, node, reason, now, steps, spare, at } = replacement;
   const departure = status.departure?.node === node ? status.departure : null;
   const other = departure === null && now.stage === 'remove' ? status.departure : null;
   const isStuck = departure !== null && departure.givenUp !== '';
   return (
     <Dialog opened onClose={onClose} title={t('cluster.replace.running', { name })} size="lg">
       <Stack>
-        <Steps replacement={replacement} />
+        <StepTimeline
+          steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))}
+          active={at}
+          doneLabel={t('cluster.replace.stepDone')}
+          detailOf={(index) => (index === at ? stageText(now, name, t) : null)}
+        />
         {now.stage === 'token' && <Joining key={now.joins} joins={now.joins} reason={reason} />}
         {departure && !isStuck && <DrainProgress node={node} />}
-        {other?.givenUp === '' && <Text size="sm">{t('cluster.drain.before', { name: other.name })}</Text>}
+        {other?.givenUp === '' && <BodyText>{t('cluster.drain.before', { name: other.name })}</BodyText>}
         {isStuck && <ResumeReplacement replacement={replacement} why={departure.givenUp} />}
         <Hint>{t('cluster.replace.later')}</Hint>
         <Group justify="flex-end">
@@ -46,31 +51,6 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
   );
 }
 
-function Steps({ replacement: { steps, spare, at, name, now } }: { replacement: ClusterReplacement }) {
-  const { t } = useTranslation();
-  return (
-    <Timeline active={at} bulletSize={24} lineWidth={2} role="list">
-      {steps.map((step, index) => (
-        <Timeline.Item
-          key={step}
-          role="listitem"
-          aria-current={index === at ? 'step' : undefined}
-          bullet={index < at ? <IconCheck size={14} aria-label={t('cluster.replace.stepDone')} /> : index + 1}
-        >
-          <LongText fw={index === at ? 600 : 400}>
-            {t(`cluster.replace.step.${step}`, { name, spare })}
-          </LongText>
-          {index === at && (
-            <Text size="sm" c="dimmed" className="sg-long" aria-live="polite">
-              {stageText(now, name, t)}
-            </Text>
-          )}
-        </Timeline.Item>
-      ))}
-    </Timeline>
-  );
-}
-
 /** A token for the new machine, made when it is asked for: it is shown once, so another one can be made. */
 function Joining({ joins, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
   const { t } = useTranslation();
@@ -78,11 +58,9 @@ function Joining({ joins, reason }: { joins: 'gateway' | 'witness'; reason: stri
   if (make.data) return <JoinToken token={make.data} isWitness={joins === 'witness'} />;
   return (
     <Stack gap="xs" align="flex-start">
-      <Text size="sm">{t('cluster.token.text')}</Text>
+      <BodyText>{t('cluster.token.text')}</BodyText>
       <ErrorNotice error={make.error} />
-      <Button loading={make.isPending} onClick={() => make.mutate()}>
-        {t('cluster.token.make')}
-      </Button>
+      <Button {...runs(make)}>{t('cluster.token.make')}</Button>
     </Stack>
   );
 }
@@ -96,8 +74,8 @@ function ResumeReplacement({
   why: string;
 }) {
   const { t } = useTranslation();
-  const [withoutDrain, setWithoutDrain] = useState(false);
-  const go = useAction(() => api.cluster.replace.mutate({ member: node, withoutDrain, reason }), {
+  const form = useForm({ withoutDrain: false });
+  const go = useAction(() => api.cluster.replace.mutate({ member: node, ...form.values, reason }), {
     invalidates: [['cluster']],
   });
   return (
@@ -106,14 +84,8 @@ function ResumeReplacement({
         {why}
       </Notice>
       <ErrorNotice error={go.error} />
-      <Checkbox
-        label={t('cluster.remove.withoutDrain')}
-        checked={withoutDrain}
-        onChange={(event) => setWithoutDrain(event.currentTarget.checked)}
-      />
-      <Button loading={go.isPending} onClick={() => go.mutate()}>
-        {t('cluster.replace.again')}
-      </Button>
+      <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />
+      <Button {...runs(go)}>{t('cluster.replace.again')}</Button>
     </Stack>
   );
 }

@@ -1,9 +1,10 @@
 /** A member is being replaced: how far it is, the way on, and the way back. */
-import { Button, Group, Text } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterReplacement } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { stageText } from './stage-text.ts';
 
 interface ReplacementNoticeProps {
@@ -21,8 +22,8 @@ export function ReplacementNotice({
   const { t } = useTranslation();
   return (
     <Notice tone={now.stage === 'done' ? 'good' : 'calm'} title={t('cluster.replace.running', { name })}>
-      <Text size="sm">{stageText(now, name, t)}</Text>
-      <Text size="sm">{t('cluster.replace.why', { reason })}</Text>
+      <BodyText>{stageText(now, name, t)}</BodyText>
+      <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
       <Group mt="xs" gap="xs">
         {onResume !== null && (
           <Button size="xs" onClick={onResume}>

@@ -1,5 +1,8 @@
-/** What a change will do, one sentence a step. */
-import { List } from '@mantine/core';
+/** The steps of a cluster operation: as a plan, and while it runs. */
+
+import { List, Timeline } from '@mantine/core';
+import { IconCheck } from '@tabler/icons-react';
+import { Hint, LongText } from '../../components/text.tsx';
 
 export function StepList({ steps }: { steps: readonly string[] }) {
   return (
@@ -8,5 +11,36 @@ export function StepList({ steps }: { steps: readonly string[] }) {
         <List.Item key={step}>{step}</List.Item>
       ))}
     </List>
+  );
+}
+
+interface StepTimelineProps {
+  readonly steps: readonly string[];
+  readonly active: number;
+  /** Accessible name of the tick. Omit it if the detail already says that a step is done. */
+  readonly doneLabel?: string;
+  detailOf(index: number): string | null;
+}
+
+export function StepTimeline({ steps, active, doneLabel, detailOf }: StepTimelineProps) {
+  const tick = <IconCheck size={14} aria-label={doneLabel} aria-hidden={!doneLabel || undefined} />;
+  return (
+    <Timeline active={active} bulletSize={24} lineWidth={2} role="list">
+      {steps.map((step, index) => (
+        <Timeline.Item
+          key={step}
+          role="listitem"
+          aria-current={index === active ? 'step' : undefined}
+          bullet={index < active ? tick : index + 1}
+        >
+          <LongText fw={index === active ? 600 : 400}>{step}</LongText>
+          {detailOf(index) !== null && (
+            <Hint long aria-live="polite">
+              {detailOf(index)}
+            </Hint>
+          )}
+        </Timeline.Item>
+      ))}
+    </Timeline>
   );
 }

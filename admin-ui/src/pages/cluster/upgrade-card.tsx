@@ -1,6 +1,5 @@
 /** The versions of the gateways, and their upgrade: how far it is, why it has stopped, the way on and the way out. */
-import { Button, Group, Stack, Text, Timeline } from '@mantine/core';
-import { IconCheck } from '@tabler/icons-react';
+import { Button, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -9,8 +8,9 @@ import type { UpgradeRow, UpgradeStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { Surface } from '../../components/surface.tsx';
-import { LongText } from '../../components/text.tsx';
+import { Card } from '../../components/surface.tsx';
+import { BodyText, Hint, LongText } from '../../components/text.tsx';
+import { StepTimeline } from './step-list.tsx';
 import { CancelUpgradeDialog, ResumeUpgradeDialog, UpgradeDialog } from './upgrade-dialogs.tsx';
 
 const REFRESH_MS = 5_000;
@@ -31,25 +31,23 @@ export function UpgradeCard() {
   const open = upgrade?.state === 'running' || upgrade?.state === 'stopped' ? upgrade : null;
   const close = (): void => setDialog(null);
   return (
-    <Surface title={t('upgrade.title')}>
-      <Stack>
-        {open ? <Progress upgrade={open} /> : <Versions status={data} />}
-        {open && isError && <Notice tone="calm">{t('upgrade.restarts')}</Notice>}
-        {can('upgrade.begin') && (
-          <Group gap="xs">
-            {open?.state === 'stopped' && (
-              <Button onClick={() => setDialog('goOn')}>{t('upgrade.goOn.action')}</Button>
-            )}
-            <SecondaryButton onClick={() => setDialog(open ? 'cancel' : 'begin')}>
-              {t(open ? 'upgrade.cancel.action' : 'upgrade.open')}
-            </SecondaryButton>
-          </Group>
-        )}
-      </Stack>
+    <Card title={t('upgrade.title')} gap="md">
+      {open ? <Progress upgrade={open} /> : <Versions status={data} />}
+      {open && isError && <Notice tone="calm">{t('upgrade.restarts')}</Notice>}
+      {can('upgrade.begin') && (
+        <Group gap="xs">
+          {open?.state === 'stopped' && (
+            <Button onClick={() => setDialog('goOn')}>{t('upgrade.goOn.action')}</Button>
+          )}
+          <SecondaryButton onClick={() => setDialog(open ? 'cancel' : 'begin')}>
+            {t(open ? 'upgrade.cancel.action' : 'upgrade.open')}
+          </SecondaryButton>
+        </Group>
+      )}
       {dialog === 'begin' && <UpgradeDialog onClose={close} />}
       {dialog === 'goOn' && open && <ResumeUpgradeDialog upgrade={open} onClose={close} />}
       {dialog === 'cancel' && <CancelUpgradeDialog onClose={close} />}
-    </Surface>
+    </Card>
   );
 }
 
@@ -66,11 +64,11 @@ function Versions({ status: { gateways, witnesses, upgrade, leftOut } }: { statu
         </LongText>
       ))}
       {upgrade && (
-        <Text size="sm" c="dimmed" role="status">
+        <Hint role="status">
           {t(`upgrade.${upgrade.state}`, { version: upgrade.version })}{' '}
           {upgrade.state === 'complete' &&
             witnesses.map((name) => t('upgrade.witness', { name, version: upgrade.version })).join(' ')}
-        </Text>
+        </Hint>
       )}
       {leftOut.map((name) => (
         <Notice key={name} tone="warn">
@@ -85,7 +83,7 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
   const { t } = useTranslation();
   const { version, state, gateways, done, step, byHand, detail, reason } = upgrade;
   const facts = { version, name: gateways[done], step: t(`upgrade.step.${step}`) };
-  const standOf = (index: number): string => {
+  const detailOf = (index: number): string => {
     if (index !== done) return t(index < done ? 'upgrade.upgraded' : 'upgrade.later', { version });
     return state === 'running' && detail !== '' ? `${facts.step} (${detail})` : facts.step;
   };
@@ -96,28 +94,14 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
           {detail}
         </Notice>
       ) : (
-        <Text size="sm">{t('upgrade.running', { version })}</Text>
+        <BodyText>{t('upgrade.running', { version })}</BodyText>
       )}
       {state === 'running' && step === 'install' && byHand && detail === '' && (
         <Notice tone="warn" title={t('upgrade.installNow', facts)}>
           {t('upgrade.thenGoesOn')}
         </Notice>
       )}
-      <Timeline active={done} bulletSize={24} lineWidth={2} role="list">
-        {gateways.map((name, index) => (
-          <Timeline.Item
-            key={name}
-            role="listitem"
-            aria-current={index === done ? 'step' : undefined}
-            bullet={index < done ? <IconCheck size={14} aria-hidden /> : index + 1}
-          >
-            <LongText fw={index === done ? 600 : 400}>{name}</LongText>
-            <Text size="sm" c="dimmed" className="sg-long" aria-live="polite">
-              {standOf(index)}
-            </Text>
-          </Timeline.Item>
-        ))}
-      </Timeline>
+      <StepTimeline steps={gateways} active={done} detailOf={detailOf} />
       <LongText>{t('cluster.replace.why', { reason })}</LongText>
     </>
   );

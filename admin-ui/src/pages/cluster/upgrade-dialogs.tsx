@@ -1,5 +1,5 @@
 /** An upgrade is begun, with what it will do; it goes on after a fault; it is called off. */
-import { Checkbox, Text, TextInput } from '@mantine/core';
+import { Checkbox, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -9,6 +9,7 @@ import type { UpgradePlan, UpgradeRow } from '../../api/types.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { StepList } from './step-list.tsx';
 
@@ -68,7 +69,7 @@ function Plan({ plan: { version, turns, witnesses, obstacles } }: { plan: Upgrad
   return (
     <>
       {version !== '' && turns.length > 0 && <StepList steps={[...steps, ...after]} />}
-      {turns.length === 0 && <Text size="sm">{t('upgrade.allRun', { version })}</Text>}
+      {turns.length === 0 && <BodyText>{t('upgrade.allRun', { version })}</BodyText>}
       {obstacles.length > 0 && (
         <Notice tone="warn" title={t('upgrade.obstacles')}>
           <StepList steps={obstacles} />

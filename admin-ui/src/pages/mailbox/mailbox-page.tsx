@@ -1,13 +1,13 @@
 /** The try-out's mailbox: what left the gateway, as it left; and the two buttons that make something happen. */
-import { Grid, Group, Stack, Text } from '@mantine/core';
+import { Grid, Group, Stack } from '@mantine/core';
 import { IconInbox } from '@tabler/icons-react';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { RowButton } from '../../components/buttons.tsx';
+import { RowButton, runs } from '../../components/buttons.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { StatusBadge } from '../../components/mark.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
@@ -16,7 +16,8 @@ import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
-import { RelativeTime } from '../../components/time.tsx';
+import { RowTime } from '../../components/time.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { useInsidePort } from '../../components/use-inside-port.ts';
 import { MessageView } from './mail-view.tsx';
 import { PROTECTION_TONES } from './protection-tones.ts';
@@ -34,17 +35,10 @@ export function MailboxPage() {
     queryFn: () => api.mailbox.list.query(),
     refetchInterval: REFRESH_MS,
   });
-  const clear = useMutation({
-    mutationFn: () => api.mailbox.clear.mutate(),
-    onSuccess: () => query.refetch(),
-  });
+  const clear = useAction(() => api.mailbox.clear.mutate(), { onSuccess: () => query.refetch() });
   const shown = query.data ?? [];
   const id = shown.find((row) => row.id === chosen)?.id ?? shown[0]?.id ?? null;
-  const clearButton = can('mailbox.clear') && (
-    <RowButton loading={clear.isPending} onClick={() => clear.mutate()}>
-      {t('mailbox.clear')}
-    </RowButton>
-  );
+  const clearButton = can('mailbox.clear') && <RowButton {...runs(clear)}>{t('mailbox.clear')}</RowButton>;
   return (
     <>
       <PageHeader title={t('mailbox.title')} lead={t('mailbox.lead')} />
@@ -104,9 +98,7 @@ function MailboxItem({ row, chosen, onChoose }: { row: MailboxRow; chosen: boole
       <Stack gap={2}>
         <Group justify="space-between" wrap="nowrap" gap="sm">
           <RowTitle truncate>{row.subject === '' ? t('mailbox.noSubject') : row.subject}</RowTitle>
-          <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
-            <RelativeTime atMs={row.arrivedAtMs} />
-          </Text>
+          <RowTime atMs={row.arrivedAtMs} />
         </Group>
         <Caption truncate>
           {row.sender} → {row.recipients.join(', ')}

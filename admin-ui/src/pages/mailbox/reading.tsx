@@ -3,16 +3,11 @@ import { Paper, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MailboxMail } from '../../api/types.ts';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { BodyText, Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { SIGNATURE_TONES } from '../messages/verdict-card.tsx';
 
 type Reading = MailboxMail['reading'];
 
-const SIGNATURE: Record<Reading['signature'], Tone> = {
-  valid: 'good',
-  gateway: 'calm',
-  'not-verified': 'bad',
-  none: 'none',
-};
 const ENCRYPTION: Record<Reading['encryption'], Tone> = {
   opened: 'good',
   'not-opened': 'calm',
@@ -33,11 +28,11 @@ export function ReadingView({ reading, byPartner }: { reading: Reading; byPartne
                 {t(`verdict.encryption.${reading.encryption}`)}
               </StatusBadge>
               {reading.encryption !== 'not-opened' && (
-                <StatusBadge tone={SIGNATURE[reading.signature]}>
+                <StatusBadge tone={SIGNATURE_TONES[reading.signature]}>
                   {t(`verdict.signature.${reading.signature}`)}
                 </StatusBadge>
               )}
-              {reading.problem !== null && <Text size="sm">{t(`verdict.problem.${reading.problem}`)}</Text>}
+              {reading.problem !== null && <BodyText>{t(`verdict.problem.${reading.problem}`)}</BodyText>}
               {reading.signerAddress !== '' && (
                 <LongText>
                   {t('mailbox.reading.signer', { address: reading.signerAddress })}

@@ -1,13 +1,15 @@
 /** The daily mail about held mails: when and to whom, or that there is none. */
-import { Button, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Button, Group, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { StackForm } from '../../components/forms.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 import { splitList, useForm } from '../../components/use-form.ts';
 
@@ -42,39 +44,37 @@ function DigestForm({ set }: { set: Digest }) {
   const addresses = splitList(to);
   const isFixed = !can('queue.setDigest');
   return (
-    <form onSubmit={form.onSubmit(() => save.mutate({ time, zone, to: addresses }))}>
-      <Stack gap="sm">
-        <Text size="sm">{t(set === null ? 'digest.off' : 'digest.lead')}</Text>
-        <Group gap="md" align="flex-end">
-          <TextInput
-            type="time"
-            label={t('digest.time', { zone })}
-            {...form.field('time')}
-            readOnly={isFixed}
-            required
-          />
-          <TextInput
-            flex="1 1 260px"
-            label={t('digest.to')}
-            placeholder="postmaster@example.org"
-            {...form.field('to')}
-            readOnly={isFixed}
-          />
+    <StackForm onSubmit={form.onSubmit(() => save.mutate({ time, zone, to: addresses }))} gap="sm">
+      <BodyText>{t(set === null ? 'digest.off' : 'digest.lead')}</BodyText>
+      <Group gap="md" align="flex-end">
+        <TextInput
+          type="time"
+          label={t('digest.time', { zone })}
+          {...form.field('time')}
+          readOnly={isFixed}
+          required
+        />
+        <TextInput
+          flex="1 1 260px"
+          label={t('digest.to')}
+          placeholder="postmaster@example.org"
+          {...form.field('to')}
+          readOnly={isFixed}
+        />
+      </Group>
+      <ErrorNotice error={save.error} />
+      {!isFixed && (
+        <Group gap="sm">
+          <Button type="submit" size="xs" disabled={addresses.length === 0} loading={save.isPending}>
+            {t('digest.save')}
+          </Button>
+          {set !== null && (
+            <SecondaryButton size="xs" disabled={save.isPending} onClick={() => save.mutate(null)}>
+              {t('digest.end')}
+            </SecondaryButton>
+          )}
         </Group>
-        <ErrorNotice error={save.error} />
-        {!isFixed && (
-          <Group gap="sm">
-            <Button type="submit" size="xs" disabled={addresses.length === 0} loading={save.isPending}>
-              {t('digest.save')}
-            </Button>
-            {set !== null && (
-              <SecondaryButton size="xs" disabled={save.isPending} onClick={() => save.mutate(null)}>
-                {t('digest.end')}
-              </SecondaryButton>
-            )}
-          </Group>
-        )}
-      </Stack>
-    </form>
+      )}
+    </StackForm>
   );
 }

@@ -17,7 +17,7 @@ interface InMailboxProps {
 }
 
 export function InMailbox({ spoolId, recipient, marks }: InMailboxProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const [confirming, setConfirming] = useState(false);
   const last = marks.at(-1);
@@ -26,7 +26,7 @@ export function InMailbox({ spoolId, recipient, marks }: InMailboxProps) {
     <Group gap="sm">
       {last && (
         <StatusBadge tone={last.act === 'read' || last.act === 'answered' ? 'good' : 'calm'} wraps>
-          {t(`inMailbox.${last.act}`, { time: formatDateTime(last.atMs, i18n.language) })}
+          {t(`inMailbox.${last.act}`, { time: formatDateTime(last.atMs) })}
         </StatusBadge>
       )}
       {isUnread && can('webmail.recall') && (

@@ -1,9 +1,9 @@
 /** One mail: its way down the line, stage by stage, with the reason for each decision. */
 
-import { Anchor, DataList, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+import { Anchor, DataList, Group, SimpleGrid, Stack } from '@mantine/core';
 import { IconMailOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { getRouteApi, Link } from '@tanstack/react-router';
+import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { addressAt } from '../../api/past.ts';
@@ -24,7 +24,8 @@ import { StageProgress } from './stage-progress.tsx';
 import { TimelineCard } from './timeline-card.tsx';
 import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
-import { Hint } from '../../components/text.tsx';
+import { TextLink } from '../../components/links.tsx';
+import { Fact, Hint, ItemTitle } from '../../components/text.tsx';
 
 const REFRESH_MS = 3_000;
 /** The mail goes on by itself, or after an operator's word: the page follows it. */
@@ -41,10 +42,7 @@ export function MessagePage() {
   });
   return (
     <>
-      <PageHeader
-        title={t('mail.title')}
-        lead={<Anchor renderRoot={(props) => <Link to="/mails" {...props} />}>← {t('mail.back')}</Anchor>}
-      />
+      <PageHeader title={t('mail.title')} lead={<TextLink to="/mails">← {t('mail.back')}</TextLink>} />
       <QueryResult query={query}>
         {({ mail, silent }) => (
           <Stack gap="lg">
@@ -125,27 +123,22 @@ const isAnnouncement = (
     .some(({ copies }) => copies.some(({ deliverTo }) => recipients.includes(deliverTo)));
 
 function Facts({ mail }: { mail: MessageTrace }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { session } = mail;
-  const item = (label: string, value: React.ReactNode) => (
-    <DataList.Item>
-      <DataList.ItemLabel>{label}</DataList.ItemLabel>
-      <DataList.ItemValue className="sg-long">{value}</DataList.ItemValue>
-    </DataList.Item>
-  );
+  const item = (label: string, value: React.ReactNode) => <Fact label={label}>{value}</Fact>;
   return (
     <Surface>
       <Group justify="space-between" mb="sm">
-        <Text fw={600} className="sg-long">
+        <ItemTitle>
           {mail.sender ?? t('mails.nullSender')} → {mail.recipients.join(', ')}
-        </Text>
+        </ItemTitle>
         <StatusBadge tone={STATE_TONES[mail.state]}>{t(`mailState.${mail.state}`)}</StatusBadge>
       </Group>
       <SimpleGrid cols={{ base: 1, sm: 2 }} spacing={{ base: 4, sm: 'xl' }}>
         <DataList labelWidth={140}>
-          {item(t('mail.received'), formatDateTime(mail.atMs, i18n.language))}
+          {item(t('mail.received'), formatDateTime(mail.atMs))}
           {mail.messageId !== '' && item(t('mail.messageId'), mail.messageId)}
-          {item(t('mail.size'), formatBytes(mail.sizeBytes, i18n.language))}
+          {item(t('mail.size'), formatBytes(mail.sizeBytes))}
           {session && item(t('mail.listener'), `${session.listener} (${t(`zoneShort.${session.zone}`)})`)}
         </DataList>
         <DataList labelWidth={140}>

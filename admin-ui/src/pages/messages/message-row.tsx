@@ -1,12 +1,12 @@
 /** One mail in a list: from whom, to whom, when, how it went. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { MessageRow } from '../../api/types.ts';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { Caption, RowTitle } from '../../components/text.tsx';
-import { RelativeTime } from '../../components/time.tsx';
+import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
+import { RowTime } from '../../components/time.tsx';
 
 export const STATE_TONES: Readonly<Record<MessageRow['state'], Tone>> = {
   'in-line': 'calm',
@@ -25,15 +25,13 @@ export function MessageItem({ row }: { row: MessageRow }) {
     <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className="sg-row-link">
       <Group justify="space-between" wrap="nowrap" gap="sm">
         <RowTitle truncate>{row.sender ?? t('mails.nullSender')}</RowTitle>
-        <Text size="xs" c="dimmed" style={{ whiteSpace: 'nowrap' }} component="span">
-          <RelativeTime atMs={row.atMs} />
-        </Text>
+        <RowTime atMs={row.atMs} />
       </Group>
       <Group justify="space-between" wrap="nowrap" gap="sm">
-        <Text size="sm" truncate>
+        <BodyText truncate>
           → {first}
           {others.length > 0 && ` ${t('mails.others', { count: others.length })}`}
-        </Text>
+        </BodyText>
         <StatusBadge tone={STATE_TONES[row.state]}>{t(`mailState.${row.state}`)}</StatusBadge>
       </Group>
       {words.length > 0 && <Caption truncate>{words.join(' · ')}</Caption>}

@@ -1,9 +1,9 @@
 /** Search in the mails that passed, by sender, recipient and id. */
-import { Box, Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
+import { Box, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMail } from '@tabler/icons-react';
 import { useInfiniteQuery } from '@tanstack/react-query';
-import { getRouteApi, Link } from '@tanstack/react-router';
+import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -11,6 +11,7 @@ import type { MessageRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
+import { ButtonLink } from '../../components/links.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { MoreButton } from '../../components/more-button.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
@@ -20,6 +21,7 @@ import { Pager } from '../../components/pager.tsx';
 import { LoadingSkeleton } from '../../components/query-result.tsx';
 import { SearchField } from '../../components/search-field.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { ExportMessages, RESPONSE_ROWS_MAX } from './export-messages.tsx';
 import { messageColumns } from './message-columns.ts';
 import { MessageFilterFields, type MessageFilters, toQueryFilters } from './message-filters.tsx';
@@ -102,9 +104,9 @@ export function MessagesPage() {
         lead={t('mails.lead')}
         actions={
           can('queue.heldEverywhere') && (
-            <Button variant="default" renderRoot={(props) => <Link to="/mails/held" {...props} />}>
+            <ButtonLink variant="default" to="/mails/held">
               {t('held.page')}
-            </Button>
+            </ButtonLink>
           )
         }
       />
@@ -159,9 +161,7 @@ export function MessagesPage() {
             <MessageItem key={row.spoolId} row={row} />
           ))}
           {rows.length === 0 && query.hasNextPage && !isSorted && (
-            <Text size="sm" p="md">
-              {t('mails.lookOn')}
-            </Text>
+            <BodyText p="md">{t('mails.lookOn')}</BodyText>
           )}
           {rows.length === 0 && query.isSuccess && !query.hasNextPage && (
             <EmptyState

@@ -1,10 +1,9 @@
 /** The parts of a mail that are held: why, on which gateway, what they consist of, and the ways on. */
-import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { Surface } from '../../components/surface.tsx';
+import { Card } from '../../components/surface.tsx';
 import { LongText } from '../../components/text.tsx';
 import { QuarantineActions } from './quarantine-action.tsx';
 import { QuarantineOutline } from './quarantine-outline.tsx';
@@ -18,15 +17,13 @@ export function QuarantineCards({ spoolId }: { spoolId: string }) {
     enabled: can('queue.heldEverywhere'),
   });
   return held.data?.rows.map((part) => (
-    <Surface key={part.holdId} title={t('held.title')}>
-      <Stack gap="sm">
-        <LongText>
-          {part.recipients.join(', ')}: {t(`failure.${part.reason}`, part.reason)}
-          {part.gateway !== '' && ` (${part.gateway})`}
-        </LongText>
-        <QuarantineActions mails={[part]} />
-        <QuarantineOutline holdId={part.holdId} />
-      </Stack>
-    </Surface>
+    <Card key={part.holdId} title={t('held.title')}>
+      <LongText>
+        {part.recipients.join(', ')}: {t(`failure.${part.reason}`, part.reason)}
+        {part.gateway !== '' && ` (${part.gateway})`}
+      </LongText>
+      <QuarantineActions mails={[part]} />
+      <QuarantineOutline holdId={part.holdId} />
+    </Card>
   ));
 }

@@ -1,12 +1,13 @@
 /** The structure of a held mail, when somebody asks for it: its way and its parts, never what they say. */
-import { Button, DataList, Stack, Text } from '@mantine/core';
+import { DataList, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { MessageOutline } from '../../api/types.ts';
+import { SubtleButton } from '../../components/buttons.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Hint, LongText, RowTitle } from '../../components/text.tsx';
+import { BodyText, Fact, Hint, LongText, RowTitle } from '../../components/text.tsx';
 import { formatBytes } from '../../components/time.tsx';
 
 const INDENT_REM = 1;
@@ -23,32 +24,29 @@ export function QuarantineOutline({ holdId }: { holdId: string }) {
   });
   return (
     <>
-      <Button
-        size="compact-sm"
-        variant="subtle"
+      <SubtleButton
         aria-expanded={wanted}
         style={{ alignSelf: 'flex-start' }}
         onClick={() => setWanted(!wanted)}
       >
         {t(wanted ? 'outline.hide' : 'outline.show')}
-      </Button>
+      </SubtleButton>
       {wanted && <QueryResult query={query}>{(outline) => <Outline outline={outline} />}</QueryResult>}
     </>
   );
 }
 
 function Outline({ outline }: { outline: MessageOutline }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   return (
     <Stack gap="sm">
       <Hint>{t('outline.lead')}</Hint>
       <DataList labelWidth={140}>
         {outline.fields.map(({ name, value }, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: fields may be the same twice, and never change.
-          <DataList.Item key={index}>
-            <DataList.ItemLabel>{name}</DataList.ItemLabel>
-            <DataList.ItemValue className="sg-long">{value}</DataList.ItemValue>
-          </DataList.Item>
+          <Fact key={index} label={name}>
+            {value}
+          </Fact>
         ))}
       </DataList>
       <RowTitle>{t('outline.parts')}</RowTitle>
@@ -60,7 +58,7 @@ function Outline({ outline }: { outline: MessageOutline }) {
               {part.name === '' ? part.type : `${part.name} (${part.type})`}
               <Text span size="xs" c="dimmed">
                 {' '}
-                {formatBytes(part.sizeBytes, i18n.language)}
+                {formatBytes(part.sizeBytes)}
                 {part.protection &&
                   ` · ${t(`technology.${part.protection.technology}`)}, ${t(`outline.kind.${part.protection.kind}`)}`}
               </Text>
@@ -68,7 +66,7 @@ function Outline({ outline }: { outline: MessageOutline }) {
           </li>
         ))}
       </ul>
-      {outline.isCut && <Text size="sm">{t('outline.cut')}</Text>}
+      {outline.isCut && <BodyText>{t('outline.cut')}</BodyText>}
     </Stack>
   );
 }

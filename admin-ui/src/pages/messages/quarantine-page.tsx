@@ -1,6 +1,6 @@
 /** All held mails of all gateways: found by why, by whom and since when; acted on together. */
 
-import { Anchor, Checkbox, Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
+import { Checkbox, Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
@@ -22,6 +22,7 @@ import { messageColumns } from './message-columns.ts';
 import { QuarantineActions } from './quarantine-action.tsx';
 import { GapNotices, useWaitingPages, WaitingRows } from './waiting-list.tsx';
 import './messages.css';
+import { TextLink } from '../../components/links.tsx';
 import { Caption } from '../../components/text.tsx';
 import type { Form } from '../../components/use-form.ts';
 import { useForm } from '../../components/use-form.ts';
@@ -61,10 +62,7 @@ export function QuarantinePage() {
   };
   return (
     <>
-      <PageHeader
-        title={t('held.page')}
-        lead={<Anchor renderRoot={(props) => <Link to="/mails" {...props} />}>← {t('mail.back')}</Anchor>}
-      />
+      <PageHeader title={t('held.page')} lead={<TextLink to="/mails">← {t('mail.back')}</TextLink>} />
       <Stack gap="md">
         <Filters form={form} kinds={query.data?.kinds ?? []} columns={columns} />
         <QueryResult query={query}>

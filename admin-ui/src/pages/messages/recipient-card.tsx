@@ -1,11 +1,11 @@
 /** What was decided for one recipient, why, and how its copies travelled. */
-import { Group, List, Stack, Text } from '@mantine/core';
+import { Group, List, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { CopyTrace, MessageTrace, RecipientTrace } from '../../api/types.ts';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { reasonWords } from '../../components/reason-words.ts';
-import { Surface } from '../../components/surface.tsx';
-import { Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { Card } from '../../components/surface.tsx';
+import { BodyText, Caption, LongText, MonoText, RowTitle } from '../../components/text.tsx';
 import { formatDateTime } from '../../components/time.tsx';
 import { InMailbox } from './in-mailbox.tsx';
 import { QueuedActions } from './queued-actions.tsx';
@@ -44,29 +44,27 @@ interface RecipientCardProps {
 export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
   const { t } = useTranslation();
   return (
-    <Surface title={trace.recipient} aside={<EndMark trace={trace} />}>
-      <Stack gap="sm">
-        {answer && <Summary answer={answer} recipient={trace.recipient} />}
-        <div>
-          <RowTitle>{t('mail.why')}</RowTitle>
-          <List size="sm" type="ordered" spacing={2}>
-            {trace.reasons.map((reason) => (
-              <List.Item key={reason}>{reasonWords(reason, t)}</List.Item>
-            ))}
-          </List>
-        </div>
-        {trace.copies.map((copy) => (
-          <CopyDetails key={copy.queueId} copy={copy} recipient={trace.recipient} />
-        ))}
-        {trace.mailbox && <InMailbox spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
-      </Stack>
-    </Surface>
+    <Card title={trace.recipient} aside={<EndMark trace={trace} />}>
+      {answer && <Summary answer={answer} recipient={trace.recipient} />}
+      <div>
+        <RowTitle>{t('mail.why')}</RowTitle>
+        <List size="sm" type="ordered" spacing={2}>
+          {trace.reasons.map((reason) => (
+            <List.Item key={reason}>{reasonWords(reason, t)}</List.Item>
+          ))}
+        </List>
+      </div>
+      {trace.copies.map((copy) => (
+        <CopyDetails key={copy.queueId} copy={copy} recipient={trace.recipient} />
+      ))}
+      {trace.mailbox && <InMailbox spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
+    </Card>
   );
 }
 
 /** The attempts of one delivery, each with the server's answer. */
 export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   if (attempts.length === 0) return <StatusBadge tone="calm">{t('mail.waits')}</StatusBadge>;
   return attempts.map((attempt) =>
     attempt.by !== '' ? (
@@ -82,13 +80,11 @@ export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
         <Group gap="xs">
           <StatusBadge tone={ATTEMPT_TONES[attempt.outcome]}>{t(`attempt.${attempt.outcome}`)}</StatusBadge>
           <Caption>
-            {formatDateTime(attempt.atMs, i18n.language)} · {attempt.host}
+            {formatDateTime(attempt.atMs)} · {attempt.host}
             {attempt.tls !== '' && ` · ${attempt.tls}`}
           </Caption>
         </Group>
-        <Text size="xs" ff="monospace" className="sg-long">
-          {attempt.answer}
-        </Text>
+        <MonoText>{attempt.answer}</MonoText>
       </div>
     ),
   );
@@ -104,13 +100,13 @@ interface ManualActionsProps {
 
 /** “deleted by olga: sent by accident” */
 function ManualActions({ atMs, words, by, reason }: ManualActionsProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
   return (
     <LongText>
       {t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: words, name, reason })}{' '}
       <Text span size="xs" c="dimmed">
-        {formatDateTime(atMs, i18n.language)}
+        {formatDateTime(atMs)}
       </Text>
     </LongText>
   );
@@ -124,7 +120,7 @@ function CopyDetails({ copy, recipient }: { copy: CopyTrace; recipient: string }
     <div className="sg-copy">
       <RowTitle>{t(`protection.${copy.protection}`, copy.protection)}</RowTitle>
       {copy.deliverTo !== recipient && (
-        <Text size="sm">{t('mail.deliverTo', { address: copy.deliverTo })}</Text>
+        <BodyText>{t('mail.deliverTo', { address: copy.deliverTo })}</BodyText>
       )}
       <StatusBadge tone={last ? ATTEMPT_TONES[last] : 'calm'}>
         {t(last ? `attempt.${last}` : 'mail.waits')}

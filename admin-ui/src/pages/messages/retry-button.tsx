@@ -1,7 +1,7 @@
 /** Has a mail that waits for its next attempt tried at once. */
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { RowButton } from '../../components/buttons.tsx';
+import { RowButton, runs } from '../../components/buttons.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { useAction } from '../../components/use-action.ts';
 
@@ -13,9 +13,7 @@ export function RetryButton({ queueId, label }: { queueId: string; label: string
   });
   return (
     <>
-      <RowButton loading={retry.isPending} onClick={() => retry.mutate()}>
-        {label}
-      </RowButton>
+      <RowButton {...runs(retry)}>{label}</RowButton>
       <ErrorNotice error={retry.error} />
     </>
   );

@@ -13,11 +13,11 @@ interface Step {
   readonly took: string;
 }
 
-function stepsOf(mail: MessageTrace, language: string): Step[] {
+function stepsOf(mail: MessageTrace): Step[] {
   const steps: Step[] = [{ name: 'receive', state: 'done', took: '' }];
   if (mail.decision === null) return [...steps, { name: 'line', state: 'now', took: '' }];
   for (const { stage, us } of mail.decision.stages) {
-    steps.push({ name: stage, state: 'done', took: formatDuration(us, language) });
+    steps.push({ name: stage, state: 'done', took: formatDuration(us) });
   }
   const copies = mail.decision.recipients.flatMap((recipient) => recipient.copies);
   if (mail.state === 'held') steps.push({ name: 'hold', state: 'stopped', took: '' });
@@ -31,11 +31,11 @@ function stepsOf(mail: MessageTrace, language: string): Step[] {
 }
 
 export function StageProgress({ mail }: { mail: MessageTrace }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   return (
     <Surface title={t('mail.line')}>
       <ol className="sg-stages">
-        {stepsOf(mail, i18n.language).map((step) => (
+        {stepsOf(mail).map((step) => (
           <li key={step.name} data-state={step.state}>
             <RowTitle>{t(`stage.${step.name}.name`, step.name)}</RowTitle>
             <Caption>{t(`stage.${step.name}.does`, '')}</Caption>

@@ -1,9 +1,10 @@
 /** Why a recipient got the mail as it left, in one sentence, with a way to what decided: the rule, and the partner's keys. */
-import { Anchor, Group, Text } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { TextLink } from '../../components/links.tsx';
+import { ItemTitle } from '../../components/text.tsx';
 
 type Answer = MessageTrace['answers'][number];
 
@@ -23,25 +24,17 @@ export function Summary({ answer, recipient }: { answer: Answer; recipient: stri
     answer.kind === 'not-possible' || ('why' in answer && answer.why.startsWith('recipient-key-missing'));
   return (
     <div>
-      <Text fw={600} className="sg-long">
-        {sentence}
-      </Text>
+      <ItemTitle>{sentence}</ItemTitle>
       <Group gap="md">
         {answer.rule !== '' && can('policy.state') && (
-          <Anchor
-            size="sm"
-            renderRoot={(props) => <Link to="/rules" hash={`rule:${answer.rule}`} {...props} />}
-          >
+          <TextLink size="sm" to="/rules" hash={`rule:${answer.rule}`}>
             {t('answer.toRule')}
-          </Anchor>
+          </TextLink>
         )}
         {isAboutKeys && can('certificates.list') && (
-          <Anchor
-            size="sm"
-            renderRoot={(props) => <Link to="/certificates" search={{ search: recipient }} {...props} />}
-          >
+          <TextLink size="sm" to="/certificates" search={{ search: recipient }}>
             {t('answer.toKeys', { recipient })}
-          </Anchor>
+          </TextLink>
         )}
       </Group>
     </div>

@@ -1,10 +1,9 @@
 /** What happened to a mail, moment by moment, with the time in between. */
-import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Caption, LongText } from '../../components/text.tsx';
+import { Caption, LongText, MonoText } from '../../components/text.tsx';
 import { formatDateTime, formatDuration } from '../../components/time.tsx';
 
 type Moment = MessageTrace['timeline'][number];
@@ -33,7 +32,7 @@ export function TimelineCard({ mail }: { mail: MessageTrace }) {
 }
 
 function TimelineItem({ moment }: { moment: Moment }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { what, atMs, afterMs, recipients, host, answer, by, reason } = moment;
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
   const words = t(`moment.${what}`);
@@ -44,15 +43,11 @@ function TimelineItem({ moment }: { moment: Moment }) {
     <li>
       <StatusBadge tone={TONES[what] ?? 'calm'}>{done}</StatusBadge>
       <Caption>
-        {formatDateTime(atMs, i18n.language)}
-        {afterMs > 0 && ` · ${t('timeline.after', { time: formatDuration(afterMs * 1000, i18n.language) })}`}
+        {formatDateTime(atMs)}
+        {afterMs > 0 && ` · ${t('timeline.after', { time: formatDuration(afterMs * 1000) })}`}
       </Caption>
       {what !== 'received' && <LongText>{recipients.join(', ')}</LongText>}
-      {said !== '' && (
-        <Text size="xs" ff="monospace" className="sg-long">
-          {said}
-        </Text>
-      )}
+      {said !== '' && <MonoText>{said}</MonoText>}
     </li>
   );
 }

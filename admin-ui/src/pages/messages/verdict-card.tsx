@@ -1,13 +1,13 @@
 /** What protected the incoming mail, and whether that held. */
-import { List, Stack, Text } from '@mantine/core';
+import { List } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { Surface } from '../../components/surface.tsx';
-import { LongText } from '../../components/text.tsx';
+import { Card, Surface } from '../../components/surface.tsx';
+import { BodyText, LongText } from '../../components/text.tsx';
 import { formatDateTime } from '../../components/time.tsx';
 
-const SIGNATURE: Record<Verdict['signature'], Tone> = {
+export const SIGNATURE_TONES: Record<Verdict['signature'], Tone> = {
   valid: 'good',
   gateway: 'calm',
   'not-verified': 'bad',
@@ -20,7 +20,7 @@ const ENCRYPTION: Record<Verdict['encryption'], Tone> = {
 };
 
 export function VerdictCard({ verdict }: { verdict: Verdict }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { writtenIn } = verdict;
   if (writtenIn)
     return (
@@ -32,55 +32,50 @@ export function VerdictCard({ verdict }: { verdict: Verdict }) {
     );
   if (verdict.signature === 'none' && verdict.encryption === 'none') return null;
   return (
-    <Surface title={t('verdict.title')}>
-      <Stack gap="xs">
-        <StatusBadge tone={ENCRYPTION[verdict.encryption]}>
-          {t(`verdict.encryption.${verdict.encryption}`)}
+    <Card title={t('verdict.title')} gap="xs">
+      <StatusBadge tone={ENCRYPTION[verdict.encryption]}>
+        {t(`verdict.encryption.${verdict.encryption}`)}
+      </StatusBadge>
+      {verdict.problem === 'around-encryption' ? (
+        <StatusBadge tone="warn">{t('verdict.signedAround')}</StatusBadge>
+      ) : (
+        <StatusBadge
+          tone={verdict.problem === 'revocation-unknown' ? 'warn' : SIGNATURE_TONES[verdict.signature]}
+        >
+          {t(`verdict.signature.${verdict.signature}`)}
         </StatusBadge>
-        {verdict.problem === 'around-encryption' ? (
-          <StatusBadge tone="warn">{t('verdict.signedAround')}</StatusBadge>
-        ) : (
-          <StatusBadge
-            tone={verdict.problem === 'revocation-unknown' ? 'warn' : SIGNATURE[verdict.signature]}
-          >
-            {t(`verdict.signature.${verdict.signature}`)}
-          </StatusBadge>
-        )}
-        {verdict.problem !== null && <Text size="sm">{t(`verdict.problem.${verdict.problem}`)}</Text>}
-        {verdict.signer !== null && (
-          <LongText>
-            {t('verdict.signer', {
-              name: verdict.signer.name,
-              addresses: verdict.signer.addresses.join(', '),
+      )}
+      {verdict.problem !== null && <BodyText>{t(`verdict.problem.${verdict.problem}`)}</BodyText>}
+      {verdict.signer !== null && (
+        <LongText>
+          {t('verdict.signer', {
+            name: verdict.signer.name,
+            addresses: verdict.signer.addresses.join(', '),
+          })}
+        </LongText>
+      )}
+      {verdict.timeStamp && (
+        <LongText>
+          {t(`verdict.timeStamp.${verdict.timeStamp.outcome}`, {
+            authority: verdict.timeStamp.outcome === 'wrong' ? '' : verdict.timeStamp.authority,
+            at: verdict.timeStamp.outcome === 'valid' ? formatDateTime(verdict.timeStamp.atMs) : '',
+          })}
+        </LongText>
+      )}
+      <List size="sm" spacing={4}>
+        {verdict.layers.map((layer, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: layers have no name but their depth, and never change.
+          <List.Item key={index}>
+            {t(`verdict.layer.${layer.kind}`, {
+              technology: t(`technology.${layer.technology}`),
+              algorithms: layer.kind === 'compressed' ? '' : layer.algorithms.join(', '),
             })}
-          </LongText>
-        )}
-        {verdict.timeStamp && (
-          <LongText>
-            {t(`verdict.timeStamp.${verdict.timeStamp.outcome}`, {
-              authority: verdict.timeStamp.outcome === 'wrong' ? '' : verdict.timeStamp.authority,
-              at:
-                verdict.timeStamp.outcome === 'valid'
-                  ? formatDateTime(verdict.timeStamp.atMs, i18n.language)
-                  : '',
-            })}
-          </LongText>
-        )}
-        <List size="sm" spacing={4}>
-          {verdict.layers.map((layer, index) => (
-            // biome-ignore lint/suspicious/noArrayIndexKey: layers have no name but their depth, and never change.
-            <List.Item key={index}>
-              {t(`verdict.layer.${layer.kind}`, {
-                technology: t(`technology.${layer.technology}`),
-                algorithms: layer.kind === 'compressed' ? '' : layer.algorithms.join(', '),
-              })}
-              {layer.kind !== 'compressed' && layer.weak.length > 0 && (
-                <> — {t('verdict.weak', { algorithms: layer.weak.join(', ') })}</>
-              )}
-            </List.Item>
-          ))}
-        </List>
-      </Stack>
-    </Surface>
+            {layer.kind !== 'compressed' && layer.weak.length > 0 && (
+              <> — {t('verdict.weak', { algorithms: layer.weak.join(', ') })}</>
+            )}
+          </List.Item>
+        ))}
+      </List>
+    </Card>
   );
 }

@@ -1,5 +1,5 @@
 /** Queue and hold of all gateways: sorted there, given page by page, and saved as a file. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { type ReactNode, useRef, useState } from 'react';
@@ -10,6 +10,7 @@ import { RowButton } from '../../components/buttons.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { Notice } from '../../components/notice.tsx';
+import { Hint } from '../../components/text.tsx';
 
 const REFRESH_MS = 10_000;
 const PAGE_ROWS = 100; // Held mails are acted on a page at a time.
@@ -100,10 +101,10 @@ export function WaitingRows<Row>({ name, list, pages, columns, line }: WaitingRo
     <>
       {rows.map(line)}
       <Group ref={foot} className="sg-row" py={6} gap="sm" justify="flex-end">
-        <Text size="sm" c="dimmed" flex="1 1 auto" role="status">
+        <Hint flex="1 1 auto" role="status">
           {t('pager.total', { count: total })}
           {isLong && ` · ${t('pager.page', { page: places.length + 1 })}`}
-        </Text>
+        </Hint>
         {isLong && (
           <Group gap="xs">
             {button('previous', places.length > 0 ? places.slice(0, -1) : null)}

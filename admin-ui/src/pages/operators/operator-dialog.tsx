@@ -1,14 +1,13 @@
 /** A change to one operator: roles, organisation, a new password, disabled or enabled. Each asks why. */
-import { Button, NativeSelect, Stack } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
+import { Button, Stack } from '@mantine/core';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { OrganisationSelect } from '../../components/organisation-choice.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { organisationsQuery, organisationText } from './organisations.ts';
 import { RolePicker, splitRoles } from './role-choice.tsx';
 import { InitialPassword } from './shown-once.tsx';
 
@@ -65,7 +64,15 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
         invalidates={[['operators'], ['organisations']]}
       >
         {change?.kind === 'roles' && <RolePicker {...form.field('roles')} />}
-        {change?.kind === 'scope' && <ScopeSelect {...form.field('scope')} />}
+        {/* An operator may still be restricted to the only organisation that is left. */}
+        {change?.kind === 'scope' && (
+          <OrganisationSelect
+            always
+            label={t('organisation.sees')}
+            none={t('organisation.seesAll')}
+            {...form.field('scope')}
+          />
+        )}
       </ReasonDialog>
       <Dialog opened={shown !== null} onClose={() => setShown(null)} title={t('operators.password')}>
         {shown && (
@@ -76,22 +83,5 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
         )}
       </Dialog>
     </>
-  );
-}
-
-/** Also where only one organisation is left: somebody may still be bound to it. */
-function ScopeSelect({ value, onChange }: { value: string; onChange(name: string): void }) {
-  const { t } = useTranslation();
-  const { data = [] } = useQuery(organisationsQuery);
-  return (
-    <NativeSelect
-      label={t('organisation.sees')}
-      data={[
-        { value: '', label: t('organisation.seesAll') },
-        ...data.map(({ name }) => ({ value: name, label: organisationText(name, t) })),
-      ]}
-      value={value}
-      onChange={(event) => onChange(event.currentTarget.value)}
-    />
   );
 }

@@ -7,9 +7,11 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { organisationsQuery } from '../../api/queries.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
+import { SubtleButton } from '../../components/buttons.tsx';
 import { StatusBadge } from '../../components/mark.tsx';
 import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -19,7 +21,6 @@ import { Caption, RowTitle } from '../../components/text.tsx';
 import { CreateOperatorDialog } from './create-operator-dialog.tsx';
 import { type OperatorChange, OperatorDialog } from './operator-dialog.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
-import { organisationsQuery } from './organisations.ts';
 
 const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>
   [...roles.map((role) => t(`role.${role}`)), ...ownRoles].join(', ');
@@ -105,14 +106,9 @@ function OperatorItem({ operator, onChange }: OperatorItemProps) {
         {onChange && (
           <Menu position="bottom-end">
             <Menu.Target>
-              <Button
-                variant="subtle"
-                size="compact-sm"
-                color="gray.7"
-                aria-label={t('operators.menu', { id: operator.id })}
-              >
+              <SubtleButton color="gray.7" aria-label={t('operators.menu', { id: operator.id })}>
                 <IconDots size={18} aria-hidden />
-              </Button>
+              </SubtleButton>
             </Menu.Target>
             <Menu.Dropdown>
               <Menu.Item onClick={() => onChange({ kind: 'roles', operator })}>

@@ -1,23 +1,24 @@
 /** The companies that share this gateway, and which mail domains are whose. */
-import { Group, NativeSelect, Stack, Text, TextInput } from '@mantine/core';
+import { Group, NativeSelect, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { organisationsQuery } from '../../api/queries.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { organisationName } from '../../components/organisation-choice.tsx';
 import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Caption, RowTitle } from '../../components/text.tsx';
+import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { OperatorTabs } from './operator-tabs.tsx';
-import { organisationsQuery, organisationText } from './organisations.ts';
 
-type Organisation = Awaited<ReturnType<typeof organisationsQuery.queryFn>>[number];
+type Organisation = Awaited<ReturnType<typeof api.organisations.list.query>>[number];
 
 interface Step {
   readonly does: 'add' | 'giveDomain' | 'remove';
@@ -42,12 +43,12 @@ export function OrganisationsPage() {
       className="sg-row sg-long"
       gap="xs"
       role="group"
-      aria-label={organisationText(row.name, t)}
+      aria-label={organisationName(row.name, t)}
     >
       <Group justify="space-between" gap="sm">
         <Stack gap={2} flex="1 1 240px">
-          <RowTitle>{organisationText(row.name, t)}</RowTitle>
-          <Text size="sm">{row.domains.join(', ') || t('organisations.noDomain')}</Text>
+          <RowTitle>{organisationName(row.name, t)}</RowTitle>
+          <BodyText>{row.domains.join(', ') || t('organisations.noDomain')}</BodyText>
           <Caption>
             {rulesText(row)}
             {row.operators.length > 0 && ` · ${t('operators.title')}: ${row.operators.join(', ')}`}
@@ -116,7 +117,7 @@ function StepDialog({
   return (
     <ReasonDialog
       title={t(`organisations.${does}.action`)}
-      explanation={t(`organisations.${does}.text`, { name: organisationText(name, t) })}
+      explanation={t(`organisations.${does}.text`, { name: organisationName(name, t) })}
       needed={does !== 'add'}
       dangerous={does === 'remove'}
       blocked={does !== 'remove' && value === ''}

@@ -1,5 +1,5 @@
 /** The seven roles, and those that the company makes from the same permissions. */
-import { Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { IconUserShield } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -14,7 +14,7 @@ import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Caption, RowTitle } from '../../components/text.tsx';
+import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
 import { type CustomRole, permissionText, ROLES, rolesQuery } from './own-roles.ts';
 import { RoleDialog } from './role-dialog.tsx';
@@ -33,7 +33,7 @@ export function RolesPage() {
     <Group key={role.name} className="sg-row" justify="space-between" gap="sm">
       <Stack gap={2} flex="1 1 240px">
         <RowTitle>{role.name}</RowTitle>
-        <Text size="sm">{permitted(role)}</Text>
+        <BodyText>{permitted(role)}</BodyText>
         <Caption>{role.operators.join(', ') || t('roles.nobody')}</Caption>
       </Stack>
       {canEdit && (
@@ -92,7 +92,7 @@ function BuiltInRoles() {
       {ROLES.map((role) => (
         <div key={role} className="sg-row">
           <RowTitle>{t(`role.${role}`)}</RowTitle>
-          <Text size="sm">{t(`roleDoes.${role}`)}</Text>
+          <BodyText>{t(`roleDoes.${role}`)}</BodyText>
         </div>
       ))}
     </Surface>

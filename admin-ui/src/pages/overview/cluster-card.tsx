@@ -1,11 +1,12 @@
 /** The members of the cluster in short, with the way to their page. */
-import { Anchor, Group, Stack, Text } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
+import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterSummary } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { TextLink } from '../../components/links.tsx';
 import { StatusBadge } from '../../components/mark.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { Card } from '../../components/surface.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { CONDITION_TONES, goneOf } from '../cluster/condition-notice.tsx';
 import { Presence } from '../cluster/member-row.tsx';
 
@@ -13,31 +14,29 @@ export function ClusterCard({ cluster: { condition, members } }: { cluster: Clus
   const { t } = useTranslation();
   const can = useCan();
   const more = can('cluster.status') && (
-    <Anchor size="sm" renderRoot={(props) => <Link to="/cluster" {...props} />}>
+    <TextLink size="sm" to="/cluster">
       {t('cluster.more')}
-    </Anchor>
+    </TextLink>
   );
   return (
-    <Surface title={t('cluster.title')} aside={more}>
-      <Stack gap="sm">
-        <Text size="sm" component="div" className="sg-letter">
-          <StatusBadge tone={CONDITION_TONES[condition]}>
-            {t(`clusterCondition.${condition}.title`, { names: goneOf(members).join(', ') })}
-          </StatusBadge>
-        </Text>
-        {members.map((member) => (
-          <Group key={member.name} justify="space-between" wrap="nowrap" gap="md">
-            <Text size="sm" truncate>
-              {member.isSelf ? t('cluster.here', { name: member.name }) : member.name}
-              <Text span size="sm" c="dimmed">
-                {' '}
-                {t(`clusterRole.${member.role}.name`)}
-              </Text>
+    <Card title={t('cluster.title')} aside={more}>
+      <Text size="sm" component="div" className="sg-letter">
+        <StatusBadge tone={CONDITION_TONES[condition]}>
+          {t(`clusterCondition.${condition}.title`, { names: goneOf(members).join(', ') })}
+        </StatusBadge>
+      </Text>
+      {members.map((member) => (
+        <Group key={member.name} justify="space-between" wrap="nowrap" gap="md">
+          <BodyText truncate>
+            {member.isSelf ? t('cluster.here', { name: member.name }) : member.name}
+            <Text span size="sm" c="dimmed">
+              {' '}
+              {t(`clusterRole.${member.role}.name`)}
             </Text>
-            <Presence member={member} />
-          </Group>
-        ))}
-      </Stack>
-    </Surface>
+          </BodyText>
+          <Presence member={member} />
+        </Group>
+      ))}
+    </Card>
   );
 }

@@ -1,9 +1,10 @@
 /** In the try-out: the way to a first protected mail, in three steps. */
-import { Button, Group, List, Text } from '@mantine/core';
+import { Group, List } from '@mantine/core';
 import { IconArrowRight } from '@tabler/icons-react';
-import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
+import { ButtonLink } from '../../components/links.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { useInsidePort } from '../../components/use-inside-port.ts';
 
 export function FirstSteps() {
@@ -14,17 +15,14 @@ export function FirstSteps() {
       <List type="ordered" size="sm" spacing={6} withPadding>
         {(['send', 'look', 'answer'] as const).map((step) => (
           <List.Item key={step}>
-            <Text size="sm">{t(`firstSteps.${step}`, { port })}</Text>
+            <BodyText>{t(`firstSteps.${step}`, { port })}</BodyText>
           </List.Item>
         ))}
       </List>
       <Group mt="md">
-        <Button
-          rightSection={<IconArrowRight size={16} aria-hidden />}
-          renderRoot={(props) => <Link to="/mailbox" {...props} />}
-        >
+        <ButtonLink rightSection={<IconArrowRight size={16} aria-hidden />} to="/mailbox">
           {t('firstSteps.go')}
-        </Button>
+        </ButtonLink>
       </Group>
     </Surface>
   );

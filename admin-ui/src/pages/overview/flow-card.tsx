@@ -7,6 +7,7 @@ import { api } from '../../api/client.ts';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { formatNumber } from '../../components/time.tsx';
 import { Plot, type Series } from './plot.tsx';
 
 type Flow = Awaited<ReturnType<typeof api.mails.flow.query>>;
@@ -95,7 +96,7 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
             key={name}
             title={t(`flowPlots.plot.${name}`)}
             whole={name === 'queue' ? 'most' : 'sum'}
-            text={(value) => value.toLocaleString(i18n.language)}
+            text={formatNumber}
             {...{ steps, series }}
           />
         ))}

@@ -1,14 +1,15 @@
 /** The first page: is all well, what is wrong and what to do, what runs, what came last. */
 
-import { Group, SimpleGrid, Stack, Text } from '@mantine/core';
+import { Group, SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
+import { overviewQuery } from '../../api/queries.ts';
 import type { Overview } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
 import { Notice } from '../../components/notice.tsx';
 import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { AlarmLink } from '../system/alerts/alert-words.tsx';
 import { BackupCard } from '../system/backup/backup-card.tsx';
 import { SetupOffer } from '../system/setup/setup-offer.tsx';
@@ -27,11 +28,7 @@ export function OverviewPage() {
   const { t } = useTranslation();
   const can = useCan();
   const session = useSession();
-  const query = useQuery({
-    queryKey: ['overview'],
-    queryFn: () => api.status.overview.query(),
-    refetchInterval: REFRESH_MS,
-  });
+  const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
   const hasLists = can('mails.list') || can('certificates.endings');
   return (
     <>
@@ -77,13 +74,13 @@ function Health({ overview }: { overview: Overview }) {
   return (
     <Notice tone={isReady ? worst : 'warn'} title={t(`overview.health.${isReady ? worst : 'notReady'}`)}>
       {!status.hasMailDomain && (
-        <Text size="sm">
+        <BodyText>
           {t('overview.noDomain')} <AlarmLink page="/people" />
-        </Text>
+        </BodyText>
       )}
       <Group gap="xs">
-        <Text size="sm">{t('overview.who', { node: status.node, version: status.version })}</Text>
-        {status.tryOut && <Text size="sm">{t('overview.tryOut')}</Text>}
+        <BodyText>{t('overview.who', { node: status.node, version: status.version })}</BodyText>
+        {status.tryOut && <BodyText>{t('overview.tryOut')}</BodyText>}
       </Group>
     </Notice>
   );

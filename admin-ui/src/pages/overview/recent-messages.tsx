@@ -1,11 +1,10 @@
 /** The mails that passed last. */
-import { Anchor } from '@mantine/core';
 import { IconMail } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { EmptyState } from '../../components/empty-state.tsx';
+import { TextLink } from '../../components/links.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { MessageItem } from '../messages/message-row.tsx';
@@ -21,9 +20,9 @@ export function RecentMessages() {
     refetchInterval: REFRESH_MS,
   });
   const all = (
-    <Anchor size="sm" renderRoot={(props) => <Link to="/mails" {...props} />}>
+    <TextLink size="sm" to="/mails">
       {t('overview.allMails')}
-    </Anchor>
+    </TextLink>
   );
   return (
     <Surface title={t('overview.lastMails')} aside={all} flush>

@@ -1,10 +1,11 @@
 /** One pair: who writes to whom, the state of the password in words, and a menu of actions. */
-import { ActionIcon, Group, Menu } from '@mantine/core';
-import { IconBell, IconDots, IconEye, IconLockOpen, IconRefresh } from '@tabler/icons-react';
+import { Group } from '@mantine/core';
+import { IconBell, IconEye, IconLockOpen, IconRefresh } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { PdfPairRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
 import { formatDate, formatDateTime } from '../../components/time.tsx';
 
@@ -18,21 +19,17 @@ const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
 };
 
 export function PairItem({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const details = [
     row.sinceMs === null
       ? ''
       : t('pdf.since', {
           origin: t(`pdf.origin.${row.origin}`),
-          day: formatDate(row.sinceMs, i18n.language),
+          day: formatDate(row.sinceMs),
         }),
-    row.expiresAtMs === null ? '' : t('pdf.expires', { day: formatDate(row.expiresAtMs, i18n.language) }),
-    row.invitedUntilMs === null
-      ? ''
-      : t('pdf.invitedUntil', { day: formatDate(row.invitedUntilMs, i18n.language) }),
-    row.lockedUntilMs === null
-      ? ''
-      : t('pdf.lockedUntil', { time: formatDateTime(row.lockedUntilMs, i18n.language) }),
+    row.expiresAtMs === null ? '' : t('pdf.expires', { day: formatDate(row.expiresAtMs) }),
+    row.invitedUntilMs === null ? '' : t('pdf.invitedUntil', { day: formatDate(row.invitedUntilMs) }),
+    row.lockedUntilMs === null ? '' : t('pdf.lockedUntil', { time: formatDateTime(row.lockedUntilMs) }),
   ].filter((text) => text !== '');
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
@@ -65,30 +62,11 @@ function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAct
   ] as const;
   if (items.every(({ shown }) => !shown)) return null;
   return (
-    <Menu position="bottom-end">
-      <Menu.Target>
-        <ActionIcon
-          variant="subtle"
-          color="gray.7"
-          aria-label={t('pdf.actionsFor', { recipient: row.recipient })}
-        >
-          <IconDots size={18} />
-        </ActionIcon>
-      </Menu.Target>
-      <Menu.Dropdown>
-        {items.map(
-          ({ action, icon: Icon, shown }) =>
-            shown && (
-              <Menu.Item
-                key={action}
-                leftSection={<Icon size={16} aria-hidden />}
-                onClick={() => onAction(action)}
-              >
-                {t(`pdf.action.${action}`)}
-              </Menu.Item>
-            ),
-        )}
-      </Menu.Dropdown>
-    </Menu>
+    <RowMenu
+      label={t('pdf.actionsFor', { recipient: row.recipient })}
+      items={items}
+      labelOf={(action) => t(`pdf.action.${action}`)}
+      onAction={onAction}
+    />
   );
 }

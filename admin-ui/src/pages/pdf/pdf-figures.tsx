@@ -30,7 +30,7 @@ const HEIGHT = 36;
 const STEP = 6;
 
 function Days({ days }: { days: PdfStatistics['perDay'] }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const most = Math.max(1, ...days.map((d) => d.passwords));
   const total = days.reduce((sum, d) => sum + d.passwords, 0);
   const name = t('pdf.figure.perDay', { count: total });
@@ -50,7 +50,7 @@ function Days({ days }: { days: PdfStatistics['perDay'] }) {
               fill="currentColor"
               opacity={d.passwords === 0 ? 0.25 : 0.8}
             >
-              <title>{`${formatDate(d.dayMs, i18n.language)}: ${d.passwords}`}</title>
+              <title>{`${formatDate(d.dayMs)}: ${d.passwords}`}</title>
             </rect>
           );
         })}

@@ -1,6 +1,6 @@
 /** PDF mail: the passwords of pairs, how they are made and handed over, and how the PDFs look. */
-import { Stack, Tabs } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { PanelTabs } from '../../auth/page-tabs.tsx';
 import { useCan } from '../../auth/use-session.ts';
 import { PageHeader } from '../../components/page-head.tsx';
 import { PairsTab } from './pairs-tab.tsx';
@@ -20,22 +20,7 @@ export function PdfPage() {
   return (
     <>
       <PageHeader title={t('pdf.title')} lead={t('pdf.lead')} />
-      <Tabs defaultValue={tabs[0]?.name ?? null} keepMounted={false}>
-        <Tabs.List>
-          {tabs.map(({ name }) => (
-            <Tabs.Tab key={name} value={name}>
-              {t(`pdf.tab.${name}`)}
-            </Tabs.Tab>
-          ))}
-        </Tabs.List>
-        {tabs.map(({ name, content: Content }) => (
-          <Tabs.Panel key={name} value={name} pt="md">
-            <Stack gap="md">
-              <Content />
-            </Stack>
-          </Tabs.Panel>
-        ))}
-      </Tabs>
+      <PanelTabs topic="pdf" tabs={tabs} defaultValue={tabs[0]?.name ?? null} />
     </>
   );
 }

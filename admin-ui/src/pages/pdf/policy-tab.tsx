@@ -1,5 +1,5 @@
 /** How passwords are made and handed over, and what stands outside the encryption. */
-import { Code, Text } from '@mantine/core';
+import { Code } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -7,6 +7,7 @@ import { useCan } from '../../auth/use-session.ts';
 import { PolicyForm } from '../../components/policy-form.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { PasswordFields, RegistrationFields, SendingFields } from './policy-fields.tsx';
 
 const KEY = ['pdf', 'policy'];
@@ -40,9 +41,9 @@ export function PolicyTab() {
                 <SendingFields form={form} />
               </Surface>
               {form.values.delivery === 'messenger' && messengerKey !== '' && (
-                <Text size="sm">
+                <BodyText>
                   {t('pdf.policy.messengerKey')} <Code>{messengerKey}</Code>
-                </Text>
+                </BodyText>
               )}
             </>
           )}

@@ -12,7 +12,7 @@ import { RevealedSecret } from '../../components/shown-password.tsx';
 import { formatDate } from '../../components/time.tsx';
 
 export function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const [number, setNumber] = useState('');
   const [password, setPassword] = useState<string | null>(null);
   const { sender = '', recipient = '' } = row ?? {};
@@ -54,7 +54,7 @@ export function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose()
           onChange={(event) => setNumber(event.currentTarget.value)}
           data={history.map((p, i) => ({
             value: String(p.number),
-            label: `${t(i === 0 && p.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(p.sinceMs, i18n.language)}`,
+            label: `${t(i === 0 && p.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(p.sinceMs)}`,
           }))}
         />
       </ReasonDialog>

@@ -15,7 +15,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
+import { runs, SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { fileAsBase64 } from '../../components/save-file.ts';
 import { useAction } from '../../components/use-action.ts';
@@ -100,13 +100,9 @@ export function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate
           <ErrorNotice error={save.error ?? remove.error} />
           {can('pdf.setTemplate') && (
             <Group>
-              <Button onClick={() => save.mutate()} loading={save.isPending}>
-                {t('pdf.template.save')}
-              </Button>
+              <Button {...runs(save)}>{t('pdf.template.save')}</Button>
               {own !== null && (
-                <SecondaryButton onClick={() => remove.mutate()} loading={remove.isPending}>
-                  {t('pdf.template.remove')}
-                </SecondaryButton>
+                <SecondaryButton {...runs(remove)}>{t('pdf.template.remove')}</SecondaryButton>
               )}
             </Group>
           )}

@@ -1,5 +1,5 @@
 /** What the form makes of the pages and mails that a partner sees, as it stands, before it is saved. */
-import { NativeSelect, Text, Title } from '@mantine/core';
+import { NativeSelect, Title } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useId, useState } from 'react';
@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Hint, LongText } from '../../components/text.tsx';
+import { Hint, ItemTitle, LongText } from '../../components/text.tsx';
 
 const DEBOUNCE_MS = 400;
 const SHEETS = ['cover', 'last', 'mail', 'notice', 'invitation'] as const;
@@ -54,9 +54,7 @@ export function TemplatePreview({ domain, template, language }: TemplatePreviewP
           ) : (
             <div className="sg-sheet sg-sheet-text">
               <Hint>{t('pdf.template.preview.subject')}</Hint>
-              <Text fw={600} mb="sm" className="sg-long">
-                {preview.subject}
-              </Text>
+              <ItemTitle mb="sm">{preview.subject}</ItemTitle>
               <LongText style={{ whiteSpace: 'pre-wrap' }}>{preview.text}</LongText>
             </div>
           )

@@ -1,14 +1,15 @@
 /** What the draft would have changed for the mails of the last days, the worst first, before it is published. */
-import { Anchor, Button, Group, List, Select, Stack, Text } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
+import { Button, Group, List, Select, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { DraftComparison as Comparison } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { runs } from '../../components/buttons.tsx';
+import { TextLink } from '../../components/links.tsx';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { Surface } from '../../components/surface.tsx';
-import { Hint } from '../../components/text.tsx';
+import { Card } from '../../components/surface.tsx';
+import { BodyText, Hint } from '../../components/text.tsx';
 import { formatDateTime } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
@@ -34,22 +35,18 @@ export function DraftComparison() {
   );
   if (!can('decisions.compare')) return null;
   return (
-    <Surface title={t('compare.title')}>
-      <Stack gap="sm">
-        <Text size="sm">{t('compare.lead')}</Text>
-        <Group gap="sm" align="flex-end">
-          <Select label={t('compare.mails')} data={[...COUNTS]} {...form.field('count')} />
-          <Select label={t('compare.days')} data={[...DAYS]} {...form.field('days')} />
-          <Button loading={compare.isPending} onClick={() => compare.mutate()}>
-            {t('compare.action')}
-          </Button>
-        </Group>
-        <ErrorNotice error={compare.error} />
-        <Stack gap="md" aria-live="polite">
-          {compare.data && <Compared compared={compare.data} />}
-        </Stack>
+    <Card title={t('compare.title')}>
+      <BodyText>{t('compare.lead')}</BodyText>
+      <Group gap="sm" align="flex-end">
+        <Select label={t('compare.mails')} data={[...COUNTS]} {...form.field('count')} />
+        <Select label={t('compare.days')} data={[...DAYS]} {...form.field('days')} />
+        <Button {...runs(compare)}>{t('compare.action')}</Button>
+      </Group>
+      <ErrorNotice error={compare.error} />
+      <Stack gap="md" aria-live="polite">
+        {compare.data && <Compared compared={compare.data} />}
       </Stack>
-    </Surface>
+    </Card>
   );
 }
 
@@ -59,7 +56,7 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
 };
 
 function Compared({ compared }: { compared: Comparison }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { mails, recipients, sinceMs, changed, groups, unknown, silent, keptDays } = compared;
   const unlisted = groups.reduce((rest, group) => rest - group.recipients, changed);
   return (
@@ -67,12 +64,12 @@ function Compared({ compared }: { compared: Comparison }) {
       <Text fw={600}>
         {sinceMs === null
           ? t(keptDays === 0 ? 'compare.off' : 'compare.none')
-          : t('compare.found', { changed, recipients, mails, since: formatDateTime(sinceMs, i18n.language) })}
+          : t('compare.found', { changed, recipients, mails, since: formatDateTime(sinceMs) })}
       </Text>
       {groups.map((group) => (
         <ChangedGroup key={JSON.stringify([group.effect, group.from, group.to])} group={group} />
       ))}
-      {unlisted > 0 && <Text size="sm">{t('directory.more', { count: unlisted })}</Text>}
+      {unlisted > 0 && <BodyText>{t('directory.more', { count: unlisted })}</BodyText>}
       {unknown.map(({ asked, recipients: count }) => (
         <Notice
           key={asked}
@@ -89,7 +86,7 @@ function Compared({ compared }: { compared: Comparison }) {
 }
 
 function ChangedGroup({ group }: { group: ComparedGroup }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const describe = ({ rule, result }: ComparedGroup['from']): string =>
     `${rule ?? t('mail.noRule')}: ${resultWords(result, t)}`;
   return (
@@ -97,18 +94,15 @@ function ChangedGroup({ group }: { group: ComparedGroup }) {
       <StatusBadge tone={TONES[group.effect] ?? 'calm'}>
         {t(`compare.effect.${group.effect}`, { recipients: group.recipients })}
       </StatusBadge>
-      <Text size="sm">{t('compare.from', { value: describe(group.from) })}</Text>
-      <Text size="sm">{t('compare.to', { value: describe(group.to) })}</Text>
+      <BodyText>{t('compare.from', { value: describe(group.from) })}</BodyText>
+      <BodyText>{t('compare.to', { value: describe(group.to) })}</BodyText>
       {group.looksForKey > 0 && <Hint>{t('compare.looksForKey', { recipients: group.looksForKey })}</Hint>}
       <List size="sm">
         {group.examples.map(({ spoolId, atMs, recipient }) => (
           <List.Item key={`${spoolId} ${recipient}`}>
-            <Anchor
-              size="sm"
-              renderRoot={(props) => <Link to="/mails/$spoolId" params={{ spoolId }} {...props} />}
-            >
-              {formatDateTime(atMs, i18n.language)} {recipient}
-            </Anchor>
+            <TextLink size="sm" to="/mails/$spoolId" params={{ spoolId }}>
+              {formatDateTime(atMs)} {recipient}
+            </TextLink>
           </List.Item>
         ))}
       </List>

@@ -3,13 +3,13 @@ import { VisuallyHidden } from '@mantine/core';
 import { useMemo } from 'react';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../components/notice.tsx';
-import { type ChangeItem, diffLines } from './line-diff.ts';
+import { type DiffLine, diffLines } from './line-diff.ts';
 
-const SIGNS: Record<ChangeItem['kind'], string> = { same: ' ', added: '+', removed: '−' };
+const SIGNS: Record<DiffLine['kind'], string> = { same: ' ', added: '+', removed: '−' };
 const CONTEXT_LINES = 3;
 
 /** Lines that did not change, far from one that did, are left out. */
-function nearChanges(lines: readonly ChangeItem[]): (ChangeItem & { number: number })[] {
+function nearChanges(lines: readonly DiffLine[]): (DiffLine & { number: number })[] {
   const changed = lines.flatMap((line, index) => (line.kind === 'same' ? [] : [index]));
   return lines
     .map((line, number) => ({ ...line, number }))

@@ -15,7 +15,7 @@ import { RuleSetNotes } from './rule-set-notes.tsx';
 type ActionName = 'publish' | 'schedule' | 'unschedule' | 'discard';
 
 export function DraftNotice({ state: { draft, version } }: { state: PolicyState }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const [action, setAction] = useState<ActionName | null>(null);
   const form = useForm({ from: '' });
@@ -37,14 +37,12 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
   const shown = action ?? 'publish';
   const comesIntoForce = shown === 'publish' || shown === 'schedule';
   const title = schedule
-    ? t('rules.scheduled', { time: formatDateTime(schedule.fromMs, i18n.language), by: schedule.by })
+    ? t('rules.scheduled', { time: formatDateTime(schedule.fromMs), by: schedule.by })
     : t('rules.draftTitle');
   return (
     <Notice tone="calm" title={title}>
       <Stack gap="sm">
-        <span>
-          {t('rules.draftBy', { time: formatDateTime(draft.savedAtMs, i18n.language), by: draft.by })}
-        </span>
+        <span>{t('rules.draftBy', { time: formatDateTime(draft.savedAtMs), by: draft.by })}</span>
         <RuleSetNotes ruleSet={draft} />
         {can('policy.publish') && (
           <Group gap="sm">

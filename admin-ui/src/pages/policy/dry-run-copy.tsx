@@ -1,8 +1,8 @@
 /** One mail that would leave: to whom, protected with which keys, and what everybody on its way could read. */
-import { Stack, Text } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DryRunDecision } from '../../api/types.ts';
-import { RowTitle } from '../../components/text.tsx';
+import { BodyText, RowTitle } from '../../components/text.tsx';
 import { resultWords } from './result-words.ts';
 
 type Tried = DryRunDecision['copies'][number];
@@ -18,8 +18,8 @@ export function DryRunCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
           {deliverTo}: {resultWords(result, t)}
         </RowTitle>
       )}
-      {encryptsWith && <Text size="sm">{t('dryRun.encryptsWith', { key: describeKey(encryptsWith) })}</Text>}
-      {signsWith && <Text size="sm">{t('dryRun.signsWith', { key: describeKey(signsWith) })}</Text>}
+      {encryptsWith && <BodyText>{t('dryRun.encryptsWith', { key: describeKey(encryptsWith) })}</BodyText>}
+      {signsWith && <BodyText>{t('dryRun.signsWith', { key: describeKey(signsWith) })}</BodyText>}
       {header && (
         <details className="sg-details">
           <summary>{t('dryRun.header')}</summary>

@@ -3,6 +3,7 @@ import { api } from '../../api/client.ts';
 import { TextError } from '../../api/error-text.ts';
 import type { DryRunDecision } from '../../api/types.ts';
 import { fileAsBase64 } from '../../components/save-file.ts';
+import { splitList } from '../../components/use-form.ts';
 
 export interface TestMessage {
   /** A message file; all but the way in and the envelope is taken from it. */
@@ -56,7 +57,7 @@ export async function explain(
   const way = { zone, listener: zone, tls, ...at };
   const envelope = {
     sender: sketch.sender.trim(),
-    recipients: sketch.recipients.split(/[\s,;]+/).filter((address) => address !== ''),
+    recipients: splitList(sketch.recipients),
   };
   if (file !== null) {
     if (file.size > FILE_BYTES_MAX) throw new TextError('dryRun.tooBig');

@@ -1,10 +1,10 @@
 /** What the rules would do for one recipient, and the answer of each rule that was asked. */
-import { List, Stack, Text } from '@mantine/core';
+import { List } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DryRunDecision } from '../../api/types.ts';
 import { reasonWords } from '../../components/reason-words.ts';
-import { Surface } from '../../components/surface.tsx';
-import { RowTitle } from '../../components/text.tsx';
+import { Card } from '../../components/surface.tsx';
+import { BodyText, RowTitle } from '../../components/text.tsx';
 import { DryRunCopy } from './dry-run-copy.tsx';
 import { EvaluatedRules } from './evaluated-rules.tsx';
 import { resultWords } from './result-words.ts';
@@ -12,28 +12,26 @@ import { resultWords } from './result-words.ts';
 export function DryRunResult({ decision }: { decision: DryRunDecision }) {
   const { t } = useTranslation();
   return (
-    <Surface title={decision.recipient} aside={<Text size="sm">{t(`direction.${decision.direction}`)}</Text>}>
-      <Stack gap="sm">
-        <RowTitle>{resultWords(decision.result, t)}</RowTitle>
-        <Text size="sm">
-          {decision.rule === null ? t('mail.noRule') : t('mail.rule', { rule: decision.rule })}
-        </Text>
-        {decision.actions.length > 0 && (
-          <List size="sm" spacing={2}>
-            {decision.actions.map((action) => (
-              <List.Item key={action}>{reasonWords(action, t)}</List.Item>
-            ))}
-          </List>
-        )}
-        {decision.copies.map((copy) => (
-          <DryRunCopy
-            key={`${copy.deliverTo} ${copy.result}`}
-            copy={copy}
-            isOnly={decision.copies.length === 1 && copy.deliverTo === decision.recipient}
-          />
-        ))}
-        <EvaluatedRules rules={decision.reasons} />
-      </Stack>
-    </Surface>
+    <Card title={decision.recipient} aside={<BodyText>{t(`direction.${decision.direction}`)}</BodyText>}>
+      <RowTitle>{resultWords(decision.result, t)}</RowTitle>
+      <BodyText>
+        {decision.rule === null ? t('mail.noRule') : t('mail.rule', { rule: decision.rule })}
+      </BodyText>
+      {decision.actions.length > 0 && (
+        <List size="sm" spacing={2}>
+          {decision.actions.map((action) => (
+            <List.Item key={action}>{reasonWords(action, t)}</List.Item>
+          ))}
+        </List>
+      )}
+      {decision.copies.map((copy) => (
+        <DryRunCopy
+          key={`${copy.deliverTo} ${copy.result}`}
+          copy={copy}
+          isOnly={decision.copies.length === 1 && copy.deliverTo === decision.recipient}
+        />
+      ))}
+      <EvaluatedRules rules={decision.reasons} />
+    </Card>
   );
 }

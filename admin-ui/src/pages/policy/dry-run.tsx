@@ -2,6 +2,7 @@
 import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { StackForm } from '../../components/forms.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { useAction } from '../../components/use-action.ts';
@@ -23,32 +24,30 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   return (
     <Stack gap="md">
       <Surface title={t('dryRun.title')}>
-        <form onSubmit={form.onSubmit(() => answer.mutate())}>
-          <Stack gap="sm">
-            <Group gap="sm">
+        <StackForm onSubmit={form.onSubmit(() => answer.mutate())} gap="sm">
+          <Group gap="sm">
+            <SegmentedControl
+              aria-label={t('dryRun.zone')}
+              {...form.field('zone')}
+              data={ZONES.map((value) => ({ value, label: t(`dryRun.from.${value}`) }))}
+            />
+            {hasDraft && (
               <SegmentedControl
-                aria-label={t('dryRun.zone')}
-                {...form.field('zone')}
-                data={ZONES.map((value) => ({ value, label: t(`dryRun.from.${value}`) }))}
+                aria-label={t('dryRun.book')}
+                value={book}
+                onChange={(value) => setBook(value as (typeof RULE_SETS)[number])}
+                data={RULE_SETS.map((value) => ({ value, label: t(`rules.${value}`) }))}
               />
-              {hasDraft && (
-                <SegmentedControl
-                  aria-label={t('dryRun.book')}
-                  value={book}
-                  onChange={(value) => setBook(value as (typeof RULE_SETS)[number])}
-                  data={RULE_SETS.map((value) => ({ value, label: t(`rules.${value}`) }))}
-                />
-              )}
-            </Group>
-            <DryRunFields form={form} />
-            <ErrorNotice error={answer.error} />
-            <Group>
-              <Button type="submit" loading={answer.isPending}>
-                {t('dryRun.action')}
-              </Button>
-            </Group>
-          </Stack>
-        </form>
+            )}
+          </Group>
+          <DryRunFields form={form} />
+          <ErrorNotice error={answer.error} />
+          <Group>
+            <Button type="submit" loading={answer.isPending}>
+              {t('dryRun.action')}
+            </Button>
+          </Group>
+        </StackForm>
       </Surface>
       <Stack gap="md" aria-live="polite">
         {answer.data?.map((decision) => (

@@ -1,7 +1,7 @@
 /** Compares two texts line by line. */
 import { diffArrays } from 'diff';
 
-export interface ChangeItem {
+export interface DiffLine {
   readonly kind: 'same' | 'added' | 'removed';
   readonly text: string;
 }
@@ -12,7 +12,7 @@ const EDITS_MAX = 4000;
 const linesOf = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
 
 /** Every line of both texts, in order. */
-export function diffLines(before: string, after: string): ChangeItem[] {
+export function diffLines(before: string, after: string): DiffLine[] {
   const a = linesOf(before);
   const b = linesOf(after);
   // Without the common ends, one large inserted block is reported exactly even beyond EDITS_MAX.
@@ -30,5 +30,4 @@ export function diffLines(before: string, after: string): ChangeItem[] {
   return [...mark('same', a.slice(0, head)), ...middle, ...mark('same', a.slice(a.length - tail))];
 }
 
-const mark = (kind: ChangeItem['kind'], lines: string[]): ChangeItem[] =>
-  lines.map((text) => ({ kind, text }));
+const mark = (kind: DiffLine['kind'], lines: string[]): DiffLine[] => lines.map((text) => ({ kind, text }));

@@ -132,7 +132,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
 }
 
 function Published({ state: { published, isCommon } }: { state: PolicyState }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const whose = usePolicyScope();
   if (published === null || published.book.rules.length === 0) {
     return (
@@ -146,7 +146,7 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
       {isCommon && <Notice tone="calm" title={t('organisation.usesCommon')} />}
       <Hint>
         {t('rules.publishedBy', {
-          time: formatDateTime(published.atMs, i18n.language),
+          time: formatDateTime(published.atMs),
           by: published.by,
           position: published.position,
         })}

@@ -1,6 +1,6 @@
 /** Who reads the mail of absent colleagues, now and later. */
 
-import { Group, Stack } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -12,7 +12,7 @@ import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { StatusBadge } from '../../components/mark.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { Card } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { formatDate } from '../../components/time.tsx';
 import { DelegateDialog } from './delegate-dialog.tsx';
@@ -26,38 +26,36 @@ export function DelegatesCard() {
   const [ending, setEnding] = useState<string | null>(null);
   const query = useQuery({ queryKey: DELEGATES_KEY, queryFn: () => api.deputies.list.query() });
   return (
-    <Surface title={t('deputies.title')}>
-      <Stack gap="sm">
-        <QueryResult query={query}>
-          {(rows) => (
-            <>
-              {rows.length === 0 && <Hint>{t('deputies.none')}</Hint>}
-              <RowList
-                name={t('deputies.title')}
-                rows={rows}
-                columns={[
-                  { label: t('list.address'), value: (row) => row.address },
-                  { label: t('list.who'), value: (row) => row.deputy },
-                  { label: t('list.since'), value: (row) => row.fromMs, isTime: true },
-                  { label: t('list.until'), value: (row) => row.untilMs, isTime: true },
-                ]}
-                line={(row) => (
-                  <DelegateItem
-                    key={row.address}
-                    row={row}
-                    onEnd={can('deputies.dismiss') ? () => setEnding(row.address) : null}
-                  />
-                )}
-              />
-            </>
-          )}
-        </QueryResult>
-        {can('deputies.appoint') && (
-          <Group>
-            <SecondaryButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</SecondaryButton>
-          </Group>
+    <Card title={t('deputies.title')}>
+      <QueryResult query={query}>
+        {(rows) => (
+          <>
+            {rows.length === 0 && <Hint>{t('deputies.none')}</Hint>}
+            <RowList
+              name={t('deputies.title')}
+              rows={rows}
+              columns={[
+                { label: t('list.address'), value: (row) => row.address },
+                { label: t('list.who'), value: (row) => row.deputy },
+                { label: t('list.since'), value: (row) => row.fromMs, isTime: true },
+                { label: t('list.until'), value: (row) => row.untilMs, isTime: true },
+              ]}
+              line={(row) => (
+                <DelegateItem
+                  key={row.address}
+                  row={row}
+                  onEnd={can('deputies.dismiss') ? () => setEnding(row.address) : null}
+                />
+              )}
+            />
+          </>
         )}
-      </Stack>
+      </QueryResult>
+      {can('deputies.appoint') && (
+        <Group>
+          <SecondaryButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</SecondaryButton>
+        </Group>
+      )}
       <DelegateDialog opened={appointing} onClose={() => setAppointing(false)} />
       <ReasonDialog
         opened={ending !== null}
@@ -68,15 +66,14 @@ export function DelegatesCard() {
         onConfirm={(reason) => api.deputies.dismiss.mutate({ address: ending ?? '', reason })}
         invalidates={[DELEGATES_KEY]}
       />
-    </Surface>
+    </Card>
   );
 }
 
 function DelegateItem({ row, onEnd }: { row: DelegateRow; onEnd: (() => void) | null }) {
-  const { t, i18n } = useTranslation();
-  const day = (ms: number): string => formatDate(ms, i18n.language);
+  const { t } = useTranslation();
   // The end is exclusive: people think of the last day.
-  const times = { from: day(row.fromMs), until: day(row.untilMs - 1) };
+  const times = { from: formatDate(row.fromMs), until: formatDate(row.untilMs - 1) };
   const more = [
     t('deputies.time', times),
     ...(row.keepsMail ? [] : [t('deputies.alone')]),

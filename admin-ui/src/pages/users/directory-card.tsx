@@ -1,18 +1,19 @@
 /** What rules know of people: the lists that are imported, and the number of seats. */
 
-import { ActionIcon, Group, Stack } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { IconFileImport, IconTrash } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { directoryListsQuery } from '../../api/queries.ts';
 import type { ImportedList } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
+import { IconButton, SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { Card } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { RelativeTime } from '../../components/time.tsx';
 import { GroupCycles } from './directories/group-cycles.tsx';
@@ -24,42 +25,40 @@ export function DirectoryCard() {
   const can = useCan();
   const [importing, setImporting] = useState(false);
   const [removing, setRemoving] = useState<string | null>(null);
-  const query = useQuery({ queryKey: ['directory', 'lists'], queryFn: () => api.directory.lists.query() });
+  const query = useQuery(directoryListsQuery);
   return (
-    <Surface title={t('directory.title')}>
-      <Stack gap="sm">
-        <Hint>{t('directory.lead')}</Hint>
-        <QueryResult query={query}>
-          {({ lists, circles }) => (
-            <>
-              <RowList
-                name={t('directory.title')}
-                rows={lists}
-                columns={[{ label: t('list.name'), value: (row) => row.name }]}
-                line={(list) => (
-                  <ImportedListItem
-                    key={list.name}
-                    list={list}
-                    onRemove={can('directory.remove') ? () => setRemoving(list.name) : null}
-                  />
-                )}
-              />
-              {circles.length > 0 && <GroupCycles circles={circles} />}
-            </>
-          )}
-        </QueryResult>
-        {can('directory.import') && (
-          <Group>
-            <SecondaryButton
-              leftSection={<IconFileImport size={16} aria-hidden />}
-              onClick={() => setImporting(true)}
-            >
-              {t('directory.import')}
-            </SecondaryButton>
-          </Group>
+    <Card title={t('directory.title')}>
+      <Hint>{t('directory.lead')}</Hint>
+      <QueryResult query={query}>
+        {({ lists, circles }) => (
+          <>
+            <RowList
+              name={t('directory.title')}
+              rows={lists}
+              columns={[{ label: t('list.name'), value: (row) => row.name }]}
+              line={(list) => (
+                <ImportedListItem
+                  key={list.name}
+                  list={list}
+                  onRemove={can('directory.remove') ? () => setRemoving(list.name) : null}
+                />
+              )}
+            />
+            {circles.length > 0 && <GroupCycles circles={circles} />}
+          </>
         )}
-        {can('directory.seats') && <SeatsSummary />}
-      </Stack>
+      </QueryResult>
+      {can('directory.import') && (
+        <Group>
+          <SecondaryButton
+            leftSection={<IconFileImport size={16} aria-hidden />}
+            onClick={() => setImporting(true)}
+          >
+            {t('directory.import')}
+          </SecondaryButton>
+        </Group>
+      )}
+      {can('directory.seats') && <SeatsSummary />}
       {importing && <ImportListDialog onClose={() => setImporting(false)} />}
       <ReasonDialog
         opened={removing !== null}
@@ -71,7 +70,7 @@ export function DirectoryCard() {
         onConfirm={(reason) => api.directory.remove.mutate({ list: removing ?? '', reason })}
         invalidates={[['directory']]}
       />
-    </Surface>
+    </Card>
   );
 }
 
@@ -86,14 +85,11 @@ function ImportedListItem({ list, onRemove }: { list: ImportedList; onRemove: ((
         </Caption>
       </div>
       {onRemove && (
-        <ActionIcon
-          variant="subtle"
-          color="gray.7"
-          aria-label={t('directory.removeOf', { list: list.name })}
+        <IconButton
+          icon={IconTrash}
+          label={t('directory.removeOf', { list: list.name })}
           onClick={onRemove}
-        >
-          <IconTrash size={18} />
-        </ActionIcon>
+        />
       )}
     </Group>
   );

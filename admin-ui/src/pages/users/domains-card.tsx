@@ -1,56 +1,56 @@
 /** The mail domains that are ours: they decide what is incoming, outgoing and internal. */
 
-import { ActionIcon, Group, Select, Stack, TextInput } from '@mantine/core';
+import { Group, Select, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { domainsQuery } from '../../api/queries.ts';
 import { invalidate } from '../../api/query-client.ts';
 import type { MailDomainRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
+import { IconButton, SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { StackForm } from '../../components/forms.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { OrganisationSelect } from '../../components/organisation-choice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { Card } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 
-const DOMAINS_KEY = ['domains'];
+const DOMAINS_KEY = domainsQuery.queryKey;
 
 export function DomainsCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [removing, setRemoving] = useState<string | null>(null);
-  const query = useQuery({ queryKey: DOMAINS_KEY, queryFn: () => api.people.domains.query() });
+  const query = useQuery(domainsQuery);
   return (
-    <Surface title={t('domains.title')}>
-      <Stack gap="sm">
-        <QueryResult query={query}>
-          {(domains) => (
-            <>
-              {domains.length === 0 && <Hint>{t('domains.none')}</Hint>}
-              <RowList
-                name={t('domains.title')}
-                rows={domains}
-                columns={[{ label: t('list.domain'), value: (row) => row.domain }]}
-                line={(row) => (
-                  <DomainItem
-                    key={row.domain}
-                    row={row}
-                    onRemove={can('people.removeDomain') ? () => setRemoving(row.domain) : null}
-                  />
-                )}
-              />
-            </>
-          )}
-        </QueryResult>
-        {can('people.addDomain') && <AddDomain />}
-      </Stack>
+    <Card title={t('domains.title')}>
+      <QueryResult query={query}>
+        {(domains) => (
+          <>
+            {domains.length === 0 && <Hint>{t('domains.none')}</Hint>}
+            <RowList
+              name={t('domains.title')}
+              rows={domains}
+              columns={[{ label: t('list.domain'), value: (row) => row.domain }]}
+              line={(row) => (
+                <DomainItem
+                  key={row.domain}
+                  row={row}
+                  onRemove={can('people.removeDomain') ? () => setRemoving(row.domain) : null}
+                />
+              )}
+            />
+          </>
+        )}
+      </QueryResult>
+      {can('people.addDomain') && <AddDomain />}
       <ReasonDialog
         opened={removing !== null}
         title={t('domains.removeTitle')}
@@ -61,7 +61,7 @@ export function DomainsCard() {
         onConfirm={(reason) => api.people.removeDomain.mutate({ domain: removing ?? '', reason })}
         invalidates={[DOMAINS_KEY]}
       />
-    </Surface>
+    </Card>
   );
 }
 
@@ -75,14 +75,11 @@ function DomainItem({ row, onRemove }: { row: MailDomainRow; onRemove: (() => vo
       </div>
       <DomainSettings row={row} />
       {onRemove && (
-        <ActionIcon
-          variant="subtle"
-          color="gray.7"
-          aria-label={t('domains.removeOf', { domain: row.domain })}
+        <IconButton
+          icon={IconTrash}
+          label={t('domains.removeOf', { domain: row.domain })}
           onClick={onRemove}
-        >
-          <IconTrash size={18} />
-        </ActionIcon>
+        />
       )}
     </Group>
   );
@@ -176,22 +173,20 @@ function AddDomain() {
     if (domain.trim()) add.mutate();
   });
   return (
-    <form onSubmit={submit}>
-      <Stack gap="sm">
-        <Group align="flex-end" gap="sm">
-          <TextInput
-            flex="1 1 200px"
-            label={t('domains.add')}
-            placeholder="example.org"
-            {...form.field('domain')}
-          />
-          <OrganisationSelect label={t('organisations.owner')} none="" {...form.field('organisation')} />
-          <SecondaryButton type="submit" loading={add.isPending}>
-            {t('add')}
-          </SecondaryButton>
-        </Group>
-        <ErrorNotice error={add.error} />
-      </Stack>
-    </form>
+    <StackForm onSubmit={submit} gap="sm">
+      <Group align="flex-end" gap="sm">
+        <TextInput
+          flex="1 1 200px"
+          label={t('domains.add')}
+          placeholder="example.org"
+          {...form.field('domain')}
+        />
+        <OrganisationSelect label={t('organisations.owner')} none="" {...form.field('organisation')} />
+        <SecondaryButton type="submit" loading={add.isPending}>
+          {t('add')}
+        </SecondaryButton>
+      </Group>
+      <ErrorNotice error={add.error} />
+    </StackForm>
   );
 }

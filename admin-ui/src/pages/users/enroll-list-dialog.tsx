@@ -1,13 +1,15 @@
 /** Everybody in a CSV or LDIF file gets a seat; who was refused stands there with the reason. */
-import { Box, Button, FileInput, Group, Stack, Text } from '@mantine/core';
+import { Box, Button, FileInput, Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
+import { StackForm } from '../../components/forms.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { fileAsBase64 } from '../../components/save-file.ts';
 import { Surface } from '../../components/surface.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 
@@ -32,28 +34,26 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
     enroll.data?.filter(({ outcome }) => outcome === wanted).length ?? 0;
   return (
     <Dialog opened={opened} onClose={close} title={t('people.fromList')}>
-      <form onSubmit={submit}>
-        <Stack>
-          <Text size="sm">{t('people.listText')}</Text>
-          <FileInput label={t('people.listFile')} {...form.field('file')} required />
-          <ErrorNotice error={enroll.error} />
-          {enroll.data && (
-            <Notice tone={refused.length > 0 ? 'warn' : 'good'}>
-              {t('people.listDone', {
-                enrolled: count('enrolled'),
-                known: count('already-known'),
-                refused: refused.length,
-              })}
-            </Notice>
-          )}
-          <Group justify="flex-end">
-            <SecondaryButton onClick={close}>{t('close')}</SecondaryButton>
-            <Button type="submit" loading={enroll.isPending} disabled={file === null}>
-              {t('people.fromList')}
-            </Button>
-          </Group>
-        </Stack>
-      </form>
+      <StackForm onSubmit={submit}>
+        <BodyText>{t('people.listText')}</BodyText>
+        <FileInput label={t('people.listFile')} {...form.field('file')} required />
+        <ErrorNotice error={enroll.error} />
+        {enroll.data && (
+          <Notice tone={refused.length > 0 ? 'warn' : 'good'}>
+            {t('people.listDone', {
+              enrolled: count('enrolled'),
+              known: count('already-known'),
+              refused: refused.length,
+            })}
+          </Notice>
+        )}
+        <Group justify="flex-end">
+          <SecondaryButton onClick={close}>{t('close')}</SecondaryButton>
+          <Button type="submit" loading={enroll.isPending} disabled={file === null}>
+            {t('people.fromList')}
+          </Button>
+        </Group>
+      </StackForm>
       {refused.length > 0 && (
         <Box mt="md">
           <Surface flush>
@@ -65,9 +65,9 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
                 { label: t('list.details'), value: (row) => row.note },
               ]}
               line={(row) => (
-                <Text key={refused.indexOf(row)} size="sm" className="sg-row sg-long">
+                <BodyText key={refused.indexOf(row)} className="sg-row sg-long">
                   {row.address}: {row.note}
-                </Text>
+                </BodyText>
               )}
             />
           </Surface>

@@ -1,15 +1,16 @@
 /** Erasure of what is held about an address: the way to its preview, and the erasures so far with their statements. */
-import { Group, Stack, TextInput } from '@mantine/core';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { Group, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { InlineForm } from '../../components/forms.tsx';
 import { StatusBadge } from '../../components/mark.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { saveFile } from '../../components/save-file.ts';
-import { Surface } from '../../components/surface.tsx';
+import { Card, Surface } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { formatDate } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
@@ -37,29 +38,25 @@ function ErasureLookup() {
   const form: Form<{ address: string }> = useForm({ address: '' }, () => preview.reset());
   const preview = useAction(() => api.erasure.preview.query(form.values));
   return (
-    <Surface title={t('erasure.title')}>
-      <Stack gap="sm">
-        <Hint>{t('erasure.text')}</Hint>
-        <form onSubmit={form.onSubmit(() => preview.mutate())}>
-          <Group align="flex-end" gap="sm">
-            <TextInput
-              label={t('erasure.address')}
-              {...form.field('address')}
-              autoComplete="off"
-              flex="1 1 220px"
-              required
-            />
-            <SecondaryButton type="submit" loading={preview.isPending}>
-              {t('erasure.look')}
-            </SecondaryButton>
-          </Group>
-        </form>
-        <ErrorNotice error={preview.error} />
-        <div aria-live="polite">
-          {preview.data && <ErasurePreview preview={preview.data} onDone={form.reset} />}
-        </div>
-      </Stack>
-    </Surface>
+    <Card title={t('erasure.title')}>
+      <Hint>{t('erasure.text')}</Hint>
+      <InlineForm onSubmit={form.onSubmit(() => preview.mutate())}>
+        <TextInput
+          label={t('erasure.address')}
+          {...form.field('address')}
+          autoComplete="off"
+          flex="1 1 220px"
+          required
+        />
+        <SecondaryButton type="submit" loading={preview.isPending}>
+          {t('erasure.look')}
+        </SecondaryButton>
+      </InlineForm>
+      <ErrorNotice error={preview.error} />
+      <div aria-live="polite">
+        {preview.data && <ErasurePreview preview={preview.data} onDone={form.reset} />}
+      </div>
+    </Card>
   );
 }
 
@@ -90,17 +87,14 @@ function Erasures() {
 }
 
 function ErasureItem({ row: { address, position, atMs, actor, reason } }: { row: ErasureRow }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
-  const save = useMutation({
-    mutationFn: () => api.erasure.proof.query({ address, position }),
-    onSuccess: saveFile,
-  });
+  const save = useAction(() => api.erasure.proof.query({ address, position }).then(saveFile));
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
       <div style={{ minWidth: 0, flex: '1 1 200px', overflowWrap: 'anywhere' }}>
         <RowTitle>{address}</RowTitle>
-        <Caption>{[formatDate(atMs, i18n.language), actor, reason].join(' · ')}</Caption>
+        <Caption>{[formatDate(atMs), actor, reason].join(' · ')}</Caption>
         <ErrorNotice error={save.error} />
       </div>
       {position === null && <StatusBadge tone="warn">{t('erasure.underWay')}</StatusBadge>}

@@ -1,11 +1,13 @@
 /** How many people have a seat, and the number at which operators want to be warned. */
-import { Button, Group, NumberInput, Text } from '@mantine/core';
+import { Group, NumberInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { SubtleButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 
 export function SeatsSummary() {
@@ -18,22 +20,20 @@ export function SeatsSummary() {
   if (!data) return null;
   return (
     <Group justify="space-between" gap="sm">
-      <Text size="sm">
+      <BodyText>
         {data.limit === null
           ? t('seats.taken', { count: data.taken })
           : t('seats.ofLimit', { taken: data.taken, limit: data.limit })}
-      </Text>
+      </BodyText>
       {can('directory.limitSeats') && (
-        <Button
-          variant="subtle"
-          size="compact-sm"
+        <SubtleButton
           onClick={() => {
             form.setValues({ limit: data.limit ?? '' });
             setOpened(true);
           }}
         >
           {t('seats.change')}
-        </Button>
+        </SubtleButton>
       )}
       <ReasonDialog
         opened={opened}

@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UserSource, UserView } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { StackForm } from '../../components/forms.tsx';
 import { StatusBadge } from '../../components/mark.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -33,25 +34,23 @@ export function UserCard() {
   });
   return (
     <Surface title={t('person.title')}>
-      <form onSubmit={submit}>
-        <Stack gap="sm">
-          <Group align="flex-end" gap="sm">
-            <TextInput
-              label={t('person.address')}
-              placeholder="anna@example.org"
-              {...form.field('typed')}
-              maxLength={320}
-              style={{ flex: '1 1 14rem' }}
-            />
-            <SecondaryButton type="submit" disabled={typed.trim() === ''} loading={query.isFetching}>
-              {t('person.look')}
-            </SecondaryButton>
-          </Group>
-          {address !== '' && (
-            <QueryResult query={query}>{(person) => <UserDetails person={person} />}</QueryResult>
-          )}
-        </Stack>
-      </form>
+      <StackForm onSubmit={submit} gap="sm">
+        <Group align="flex-end" gap="sm">
+          <TextInput
+            label={t('person.address')}
+            placeholder="anna@example.org"
+            {...form.field('typed')}
+            maxLength={320}
+            style={{ flex: '1 1 14rem' }}
+          />
+          <SecondaryButton type="submit" disabled={typed.trim() === ''} loading={query.isFetching}>
+            {t('person.look')}
+          </SecondaryButton>
+        </Group>
+        {address !== '' && (
+          <QueryResult query={query}>{(person) => <UserDetails person={person} />}</QueryResult>
+        )}
+      </StackForm>
     </Surface>
   );
 }

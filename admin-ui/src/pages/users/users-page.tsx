@@ -1,6 +1,6 @@
 /** Our mail domains and our people: who may sign, whose mail is opened here. */
 
-import { ActionIcon, Button, Group } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,14 +8,13 @@ import { api } from '../../api/client.ts';
 import type { UserRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
+import { IconButton, SecondaryButton } from '../../components/buttons.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { StatusBadge } from '../../components/mark.tsx';
 import { PageHeader } from '../../components/page-head.tsx';
 import { PagedList } from '../../components/searched-list.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
-import { toast } from '../../components/toast.tsx';
 import { CreateKeysDialog } from './create-keys-dialog.tsx';
 import { DelegatesCard } from './delegates-card.tsx';
 import { DirectoriesCard } from './directories/directories-card.tsx';
@@ -63,13 +62,8 @@ export function UsersPage() {
 function UserList() {
   const { t } = useTranslation();
   const can = useCan();
-  const [leaving, setLeaving] = useState<UserRow | null>(null);
+  const [leaving, setLeaving] = useState<string | null>(null);
   const [keysFor, setKeysFor] = useState<string | null>(null);
-  const withdraw = async (reason: string): Promise<void> => {
-    if (leaving === null) return;
-    await api.people.withdraw.mutate({ address: leaving.address, reason });
-    toast(t('people.withdrawn', { address: leaving.address }));
-  };
   return (
     <>
       <PagedList
@@ -89,7 +83,7 @@ function UserList() {
             key={row.address}
             row={row}
             onKeys={can('certificates.createKeys') ? () => setKeysFor(row.address) : null}
-            onWithdraw={can('people.withdraw') ? () => setLeaving(row) : null}
+            onWithdraw={can('people.withdraw') ? () => setLeaving(row.address) : null}
           />
         )}
         empty={
@@ -102,11 +96,12 @@ function UserList() {
       <ReasonDialog
         opened={leaving !== null}
         title={t('people.withdrawTitle')}
-        explanation={t('people.withdrawText', { address: leaving?.address ?? '' })}
+        explanation={t('people.withdrawText', { address: leaving ?? '' })}
         action={t('people.withdraw')}
         dangerous
         onClose={() => setLeaving(null)}
-        onConfirm={withdraw}
+        onConfirm={(reason) => api.people.withdraw.mutate({ address: leaving ?? '', reason })}
+        success={t('people.withdrawn', { address: leaving })}
         invalidates={[['people']]}
       />
     </>
@@ -138,25 +133,19 @@ function UserItem({ row, onKeys, onWithdraw }: UserItemProps) {
         </StatusBadge>
         <HistoryLink of="person" id={row.address} />
         {onKeys && row.enrolled && (
-          <ActionIcon
-            variant="subtle"
-            color="gray.7"
-            aria-label={t('people.createKeys.title', { address: row.address })}
+          <IconButton
+            icon={IconKey}
+            label={t('people.createKeys.title', { address: row.address })}
             title={t('domainKeys.renew.action')}
             onClick={onKeys}
-          >
-            <IconKey size={18} />
-          </ActionIcon>
+          />
         )}
         {onWithdraw && row.enrolled && (
-          <ActionIcon
-            variant="subtle"
-            color="gray.7"
-            aria-label={t('people.withdrawOf', { address: row.address })}
+          <IconButton
+            icon={IconUserMinus}
+            label={t('people.withdrawOf', { address: row.address })}
             onClick={onWithdraw}
-          >
-            <IconUserMinus size={18} />
-          </ActionIcon>
+          />
         )}
       </Group>
     </Group>

@@ -1,8 +1,7 @@
 /** One account: whose it is, its state in words, and a menu of what can be done. */
-import { ActionIcon, Group, Menu } from '@mantine/core';
+import { Group, Menu } from '@mantine/core';
 import {
   IconDeviceMobileOff,
-  IconDots,
   IconHistory,
   IconLock,
   IconLockOpen,
@@ -14,6 +13,7 @@ import { useTranslation } from 'react-i18next';
 import type { WebmailAccountRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { StatusBadge, type Tone } from '../../components/mark.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
 import { formatDate } from '../../components/time.tsx';
 
@@ -33,14 +33,13 @@ export function AccountItem({
   row: WebmailAccountRow;
   onAction(action: AccountAction): void;
 }) {
-  const { t, i18n } = useTranslation();
-  const day = (atMs: number): string => formatDate(atMs, i18n.language);
+  const { t } = useTranslation();
   const details = [
-    t('webmail.opened', { day: day(row.openedAtMs) }),
-    row.state === 'told' && t('webmail.passwordMade', { day: day(row.passwordAtMs) }),
-    row.state === 'chosen' && t('webmail.passwordChosen', { day: day(row.passwordAtMs) }),
-    row.invitedUntilMs !== null && t('webmail.invitedUntil', { day: day(row.invitedUntilMs) }),
-    row.closed && t(`webmail.closedBy.${row.closed.by}`, { day: day(row.closed.atMs) }),
+    t('webmail.opened', { day: formatDate(row.openedAtMs) }),
+    row.state === 'told' && t('webmail.passwordMade', { day: formatDate(row.passwordAtMs) }),
+    row.state === 'chosen' && t('webmail.passwordChosen', { day: formatDate(row.passwordAtMs) }),
+    row.invitedUntilMs !== null && t('webmail.invitedUntil', { day: formatDate(row.invitedUntilMs) }),
+    row.closed && t(`webmail.closedBy.${row.closed.by}`, { day: formatDate(row.closed.atMs) }),
   ].filter(Boolean);
   return (
     <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
@@ -74,40 +73,22 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
     { action: 'close', icon: IconLock, shown: can('webmail.close') && isOpen },
   ] as const;
   return (
-    <Menu position="bottom-end">
-      <Menu.Target>
-        <ActionIcon
-          variant="subtle"
-          color="gray.7"
-          aria-label={t('webmail.actionsFor', { address: row.address })}
+    <RowMenu
+      label={t('webmail.actionsFor', { address: row.address })}
+      items={items}
+      labelOf={(action) => t(`webmail.action.${action}`)}
+      onAction={onAction}
+    >
+      {can('mails.list') && (
+        <Menu.Item
+          leftSection={<IconMail size={16} aria-hidden />}
+          renderRoot={(props) => (
+            <Link to="/mails" search={{ to: row.address, left: 'webmail' }} {...props} />
+          )}
         >
-          <IconDots size={18} />
-        </ActionIcon>
-      </Menu.Target>
-      <Menu.Dropdown>
-        {can('mails.list') && (
-          <Menu.Item
-            leftSection={<IconMail size={16} aria-hidden />}
-            renderRoot={(props) => (
-              <Link to="/mails" search={{ to: row.address, left: 'webmail' }} {...props} />
-            )}
-          >
-            {t('webmail.mails')}
-          </Menu.Item>
-        )}
-        {items.map(
-          ({ action, icon: Icon, shown }) =>
-            shown && (
-              <Menu.Item
-                key={action}
-                leftSection={<Icon size={16} aria-hidden />}
-                onClick={() => onAction(action)}
-              >
-                {t(`webmail.action.${action}`)}
-              </Menu.Item>
-            ),
-        )}
-      </Menu.Dropdown>
-    </Menu>
+          {t('webmail.mails')}
+        </Menu.Item>
+      )}
+    </RowMenu>
   );
 }

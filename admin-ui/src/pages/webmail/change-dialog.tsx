@@ -2,7 +2,6 @@
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { toast } from '../../components/toast.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 const CHANGES = {
@@ -26,12 +25,8 @@ export function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
       explanation={t(`webmail.explain.${action}`, { address })}
       dangerous
       onClose={onClose}
-      onConfirm={async (reason) => {
-        if (address === null) return;
-        const { call, done } = CHANGES[action];
-        await call.mutate({ address, reason });
-        toast(t(done, { address }));
-      }}
+      onConfirm={async (reason) => address && CHANGES[action].call.mutate({ address, reason })}
+      success={t(CHANGES[action].done, { address })}
       invalidates={[WEBMAIL_KEY]}
     />
   );

@@ -10,7 +10,7 @@ import { WEBMAIL_KEY } from './use-webmail.ts';
 
 /** `address` null: closed. */
 export function HistoryDialog({ address, onClose }: { address: string | null; onClose(): void }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const query = useQuery({
     queryKey: [...WEBMAIL_KEY, 'history', address],
     queryFn: () => api.webmail.history.query({ address: address ?? '' }),
@@ -25,7 +25,7 @@ export function HistoryDialog({ address, onClose }: { address: string | null; on
               <div key={version} className="sg-row">
                 <RowTitle>{t(`event.${kind}`, kind)}</RowTitle>
                 <Caption long>
-                  {formatDateTime(atMs, i18n.language)} · {actor.replace(/^(?:operator|partner|node)\//, '')}
+                  {formatDateTime(atMs)} · {actor.replace(/^(?:operator|partner|node)\//, '')}
                 </Caption>
                 {reason !== '' && <LongText>{reason}</LongText>}
               </div>

@@ -1,11 +1,12 @@
 /** One more webmail server: what to do on its machine, then the token that it has shown. */
-import { Code, List, Text, Textarea, TextInput } from '@mantine/core';
+import { Code, List, Textarea, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useSession } from '../../auth/use-session.ts';
 import { CopyTextButton } from '../../components/copy-text-button.tsx';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 
@@ -90,7 +91,7 @@ export function ServerDialog({ isFirst, onClose }: { isFirst: boolean; onClose()
         maxLength={40}
         pattern="[a-z0-9][a-z0-9\-]*"
       />
-      {!isFirst && <Text size="sm">{t('webmail.server.second')}</Text>}
+      {!isFirst && <BodyText>{t('webmail.server.second')}</BodyText>}
     </FormDialog>
   );
 }

@@ -6,13 +6,13 @@ import { Caption } from '../../components/text.tsx';
 import { formatBytes, RelativeTime } from '../../components/time.tsx';
 
 export function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   if (health === null) return <StatusBadge tone="calm">{t('webmail.health.new')}</StatusBadge>;
   const { problem, seenAtMs, counts, behindSinceMs } = health;
   const facts = counts
     ? [
         t('webmail.health.items', { count: counts.items }),
-        t('webmail.health.free', { size: formatBytes(counts.freeBytes, i18n.language) }),
+        t('webmail.health.free', { size: formatBytes(counts.freeBytes) }),
       ]
     : [];
   return (

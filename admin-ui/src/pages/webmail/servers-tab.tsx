@@ -1,6 +1,6 @@
 /** The webmail servers: how each of them is, one more, one less. */
 
-import { Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { IconServer2, IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -14,8 +14,7 @@ import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Caption } from '../../components/text.tsx';
-import { toast } from '../../components/toast.tsx';
+import { Caption, ItemTitle } from '../../components/text.tsx';
 import { ServerDialog } from './server-dialog.tsx';
 import { ServerHealth } from './server-health.tsx';
 import { useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
@@ -29,11 +28,6 @@ export function ServersTab() {
   const add = can('webmail.addServer') && (
     <AddButton onClick={() => setAdding(true)}>{t('webmail.server.add')}</AddButton>
   );
-  const remove = async (reason: string): Promise<void> => {
-    if (!leaving) return;
-    await api.webmail.removeServer.mutate({ name: leaving.name, reason });
-    toast(t('webmail.server.removed', { name: leaving.name }));
-  };
   return (
     <QueryResult query={query}>
       {(servers) => (
@@ -47,9 +41,7 @@ export function ServersTab() {
             {servers.map((server) => (
               <Group key={server.name} className="sg-row" justify="space-between" align="flex-start" gap="sm">
                 <Stack gap={2} style={{ minWidth: 0 }} flex="1 1 260px">
-                  <Text fw={600} className="sg-long">
-                    {server.name}
-                  </Text>
+                  <ItemTitle>{server.name}</ItemTitle>
                   <Caption long>
                     {server.host}:{server.port}
                   </Caption>
@@ -83,7 +75,8 @@ export function ServersTab() {
             dangerous
             {...(servers.length === 1 && leaving && { word: leaving.name })}
             onClose={() => setLeaving(null)}
-            onConfirm={remove}
+            onConfirm={(reason) => api.webmail.removeServer.mutate({ name: leaving?.name ?? '', reason })}
+            success={t('webmail.server.removed', { name: leaving?.name })}
             invalidates={[WEBMAIL_KEY]}
           />
         </>

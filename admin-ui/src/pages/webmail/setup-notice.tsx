@@ -1,11 +1,11 @@
 /** What is still missing before a mail can go to webmail, one thing at a time. */
 import { Button } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { RuleSet } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { ButtonLink } from '../../components/links.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
@@ -30,7 +30,7 @@ export function SetupNotice({ tab, onTab }: SetupNoticeProps) {
       {tab !== missing && (
         <div>
           {missing === 'rule' ? (
-            <Button {...words} renderRoot={(props) => <Link to="/rules" {...props} />} />
+            <ButtonLink {...words} to="/rules" />
           ) : (
             <Button {...words} onClick={() => onTab(missing)} />
           )}

@@ -25,7 +25,7 @@ export function WebmailFigures() {
           <Figure name={t('webmail.figure.items')} value={items ?? '–'} />
           <Figure
             name={t('webmail.figure.bytes')}
-            value={itemsBytes === null ? '–' : formatBytes(itemsBytes, i18n.language)}
+            value={itemsBytes === null ? '–' : formatBytes(itemsBytes)}
           />
           <Figure name={t('webmail.figure.read')} value={shareOf(readWithinDay, letters)} />
           <Figure name={t('webmail.figure.answered')} value={shareOf(answered, letters)} />

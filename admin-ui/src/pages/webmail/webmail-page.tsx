@@ -1,7 +1,7 @@
 /** Webmail: the accounts of partners, the servers that have their mailboxes, and what holds for all. */
-import { Stack, Tabs } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { PanelTabs } from '../../auth/page-tabs.tsx';
 import { useCan } from '../../auth/use-session.ts';
 import { PageHeader } from '../../components/page-head.tsx';
 import { AccountsTab } from './accounts-tab.tsx';
@@ -24,22 +24,7 @@ export function WebmailPage() {
     <>
       <PageHeader title={t('webmail.title')} lead={t('webmail.lead')} />
       <SetupNotice tab={tab} onTab={setTab} />
-      <Tabs value={tab} onChange={setTab} keepMounted={false}>
-        <Tabs.List>
-          {tabs.map(({ name }) => (
-            <Tabs.Tab key={name} value={name}>
-              {t(`webmail.tab.${name}`)}
-            </Tabs.Tab>
-          ))}
-        </Tabs.List>
-        {tabs.map(({ name, content: Content }) => (
-          <Tabs.Panel key={name} value={name} pt="md">
-            <Stack gap="md">
-              <Content />
-            </Stack>
-          </Tabs.Panel>
-        ))}
-      </Tabs>
+      <PanelTabs topic="webmail" tabs={tabs} value={tab} onChange={setTab} />
     </>
   );
 }

@@ -3,28 +3,23 @@ import { Group } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import type { AuthorityRow } from '../../../api/types.ts';
+import { certificateLink } from '../../../components/links.tsx';
 import { StatusBadge } from '../../../components/mark.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
 
 export function AuthorityItem({ row }: { row: AuthorityRow }) {
-  const { t, i18n } = useTranslation();
-  const [technology = '', fingerprint = ''] = row.certificate.split('/');
-  const day = (atMs: number): string => formatDate(atMs, i18n.language);
+  const { t } = useTranslation();
   const facts = [
     row.purpose === 'root' ? t('authorities.root') : t('authorities.below', { name: row.issuer }),
-    t('certificates.until', { day: day(row.notAfterMs) }),
+    t('certificates.until', { day: formatDate(row.notAfterMs) }),
     t('authorities.inUse', { count: row.inUse }),
     row.list === null
       ? t('authorities.noList')
-      : t('authorities.list', { count: row.list.lines, day: day(row.list.nextUpdateMs) }),
+      : t('authorities.list', { count: row.list.lines, day: formatDate(row.list.nextUpdateMs) }),
   ];
   return (
-    <Link
-      to="/certificates/$technology/$fingerprint"
-      params={{ technology, fingerprint }}
-      className="sg-row-link"
-    >
+    <Link {...certificateLink(row.certificate)} className="sg-row-link">
       <Group justify="space-between" gap="xs">
         <RowTitle long>{row.name}</RowTitle>
         <AuthorityState row={row} />

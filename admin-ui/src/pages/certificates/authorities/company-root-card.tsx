@@ -1,5 +1,5 @@
 /** An issuing authority below the company's own root: its request goes out, and the certificate comes in. */
-import { Button, FileInput, Group, Text } from '@mantine/core';
+import { Button, FileInput, Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,6 +8,7 @@ import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
@@ -26,9 +27,7 @@ export function CompanyRootCard() {
     saveFile({ fileName: 'issuing-ca.csr', mediaType: 'application/pkcs10', base64: btoa(pem) });
   return (
     <Surface title={t('authorities.company.title')}>
-      <Text size="sm" mb="md">
-        {t(waiting ? 'authorities.company.waiting' : 'authorities.company.text')}
-      </Text>
+      <BodyText mb="md">{t(waiting ? 'authorities.company.waiting' : 'authorities.company.text')}</BodyText>
       <Group>
         {waiting ? (
           <>
@@ -84,10 +83,9 @@ export function CompanyRootCard() {
         explanation={t('authorities.company.drop.text')}
         dangerous
         onClose={close}
-        onConfirm={async (reason) => {
-          const authorityId = waiting?.authorityId ?? '';
-          await api.authorities.dropRequest.mutate({ authorityId, reason });
-        }}
+        onConfirm={(reason) =>
+          api.authorities.dropRequest.mutate({ authorityId: waiting?.authorityId ?? '', reason })
+        }
         invalidates={[['authorities']]}
       />
     </Surface>

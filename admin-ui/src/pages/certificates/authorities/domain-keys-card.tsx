@@ -1,5 +1,5 @@
 /** Keys of whole mail domains, for partners who have a gateway, and the key of the company: until when, and their public parts. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -7,12 +7,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { SharedKeys } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
+import { RowButton, runs, SubtleButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
-import { Hint, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Hint, RowTitle } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -34,9 +34,7 @@ export function DomainKeysCard() {
   const text = step?.does === 'retire' ? 'retire' : 'renew';
   return (
     <Surface title={t('domainKeys.title')}>
-      <Text size="sm" mb="md">
-        {t('domainKeys.text')}
-      </Text>
+      <BodyText mb="md">{t('domainKeys.text')}</BodyText>
       <Stack gap="md">
         {domains.map(({ domain, keys }) => (
           <div key={domain}>
@@ -60,13 +58,9 @@ export function DomainKeysCard() {
                   </RowButton>
                 ))}
                 {keys.length > 0 && (
-                  <Button
-                    variant="subtle"
-                    size="compact-sm"
-                    onClick={() => setStep({ domain, does: 'retire' })}
-                  >
+                  <SubtleButton onClick={() => setStep({ domain, does: 'retire' })}>
                     {t('domainKeys.retire.action')}
-                  </Button>
+                  </SubtleButton>
                 )}
               </Group>
             )}
@@ -95,28 +89,25 @@ export function DomainKeysCard() {
 type SharedKey = SharedKeys['domains'][number]['keys'][number];
 
 function KeyItem({ shared, owner }: { shared: SharedKey; owner: string }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { id, technology, endsAtMs } = shared;
   const format = technology === 'smime' ? 'pem' : 'openpgp-armored';
   const saving = useAction(async () => saveFile(await api.certificates.export.query({ id, format })));
   const name = t(`technology.${technology}`);
   return (
     <Group gap="sm">
-      <Text size="sm">
+      <BodyText>
         {endsAtMs === null
           ? t('domainKeys.noEnd', { technology: name })
-          : t('domainKeys.until', { technology: name, day: formatDate(endsAtMs, i18n.language) })}
-      </Text>
-      <Button
-        variant="subtle"
-        size="compact-sm"
+          : t('domainKeys.until', { technology: name, day: formatDate(endsAtMs) })}
+      </BodyText>
+      <SubtleButton
         leftSection={<IconDownload size={16} aria-hidden />}
         aria-label={t('domainKeys.downloadOf', { technology: name, owner })}
-        loading={saving.isPending}
-        onClick={() => saving.mutate()}
+        {...runs(saving)}
       >
         {t('domainKeys.download')}
-      </Button>
+      </SubtleButton>
       <ErrorNotice error={saving.error} />
     </Group>
   );

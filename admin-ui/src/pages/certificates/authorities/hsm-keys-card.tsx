@@ -1,16 +1,16 @@
 /** Which private keys are made in the hardware security module, and who reaches those that are there. */
-import { Button, Checkbox, Group, Stack, Text } from '@mantine/core';
+import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { HsmKeys } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { runs, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { BodyText, Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -49,7 +49,7 @@ function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
   };
   return (
     <Stack gap="sm">
-      <Text size="sm">{t('residentKeys.text')}</Text>
+      <BodyText>{t('residentKeys.text')}</BodyText>
       {KINDS.map((kind) => (
         <Checkbox
           key={kind}
@@ -94,9 +94,7 @@ function Find() {
   return (
     <Stack gap="sm" mt="sm">
       <Group>
-        <SecondaryButton loading={find.isPending} onClick={() => find.mutate()}>
-          {t('residentKeys.find')}
-        </SecondaryButton>
+        <SecondaryButton {...runs(find)}>{t('residentKeys.find')}</SecondaryButton>
       </Group>
       {data && (
         <Notice tone={data.withdrawn > 0 ? 'warn' : 'calm'}>{t('residentKeys.found', { ...data })}</Notice>

@@ -1,11 +1,11 @@
 /** Connects another authority to a mail domain, or changes how it is asked. */
 import { FileInput, PasswordInput, Select, TextInput } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { IssuerRow } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { useForm } from '../../../components/use-form.ts';
+import { DomainSelect } from './domain-select.tsx';
 
 interface DialogProps {
   /** Null: a new one. */
@@ -26,7 +26,6 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
     identity: null as File | null,
   });
   const { domain, protocol, contact, url, user, password, file, identity } = form.values;
-  const domains = useQuery({ queryKey: ['domains'], queryFn: () => api.people.domains.query() });
   const isAcme = protocol === 'acme';
   return (
     <ReasonDialog
@@ -50,15 +49,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       }}
       invalidates={[['issuers']]}
     >
-      <Select
-        label={t('profiles.for')}
-        {...form.field('domain')}
-        disabled={row !== null}
-        data={[
-          { value: '*', label: t('profiles.all') },
-          ...(domains.data ?? []).map((one) => ({ value: one.domain, label: one.domain })),
-        ]}
-      />
+      <DomainSelect {...form.field('domain')} disabled={row !== null} />
       <Select
         label={t('issuers.field.protocol')}
         {...form.field('protocol')}

@@ -1,5 +1,5 @@
 /** Authorities of others that issue our people's certificates by themselves. */
-import { Group, Stack, Text, TextInput } from '@mantine/core';
+import { Group, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -11,7 +11,7 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { formatDate, formatDateTime } from '../../../components/time.tsx';
 import { SigningRequest } from '../signing-request.tsx';
 import { IssuerDialog } from './issuer-dialog.tsx';
@@ -27,9 +27,7 @@ export function IssuersCard() {
   const canEdit = can('issuers.set');
   return (
     <Surface title={t('issuers.title')}>
-      <Text size="sm" mb="md">
-        {t('issuers.text')}
-      </Text>
+      <BodyText mb="md">{t('issuers.text')}</BodyText>
       <Stack gap="md">
         <RowList
           name={t('issuers.title')}
@@ -99,7 +97,7 @@ export function IssuersCard() {
 }
 
 function IssuerItem({ row, children }: { readonly row: IssuerRow; readonly children: ReactNode }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { domain, url, issued, waiting, problems, identityUntilMs } = row;
   return (
     <div>
@@ -107,12 +105,12 @@ function IssuerItem({ row, children }: { readonly row: IssuerRow; readonly child
       <LongText>{url}</LongText>
       <Caption>{t('issuers.counts', { issued, waiting })}</Caption>
       {identityUntilMs !== null && (
-        <Caption>{t('issuers.identityUntil', { day: formatDate(identityUntilMs, i18n.language) })}</Caption>
+        <Caption>{t('issuers.identityUntil', { day: formatDate(identityUntilMs) })}</Caption>
       )}
       {problems.map(({ address, why }) => (
         <LongText key={address}>{t('issuers.problem', { address, why })}</LongText>
       ))}
-      {row.moreProblems && <Text size="sm">{t('directory.more', { count: row.moreProblems })}</Text>}
+      {row.moreProblems && <BodyText>{t('directory.more', { count: row.moreProblems })}</BodyText>}
       <Group gap="xs" mt="xs">
         {children}
       </Group>
@@ -121,14 +119,14 @@ function IssuerItem({ row, children }: { readonly row: IssuerRow; readonly child
 }
 
 function Outcome({ outcome }: { readonly outcome: IssuerOutcome }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   if (outcome.kind === 'issued') {
-    const day = formatDate(outcome.notAfterMs, i18n.language);
+    const day = formatDate(outcome.notAfterMs);
     return <Notice tone="good">{t('issuers.outcome.issued', { day })}</Notice>;
   }
   if (outcome.why !== '') {
     return <Notice tone="bad">{t(`issuers.outcome.${outcome.kind}`, { why: outcome.why })}</Notice>;
   }
-  const at = outcome.kind === 'waits' ? formatDateTime(outcome.askAtMs, i18n.language) : '';
+  const at = outcome.kind === 'waits' ? formatDateTime(outcome.askAtMs) : '';
   return <Notice tone="calm">{t('issuers.outcome.later', { at })}</Notice>;
 }

@@ -1,17 +1,12 @@
 /** A change that needs the file of the root's key from the safe, with its password. */
 import { FileInput, PasswordInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import type { ReasonDialogProps } from '../../../components/form-dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
 import { useForm } from '../../../components/use-form.ts';
 
-interface KeyFileDialogProps {
-  readonly opened: boolean;
-  readonly title: string;
-  readonly explanation: string;
-  readonly action: string;
-  readonly dangerous?: boolean;
-  onClose(): void;
+interface KeyFileDialogProps extends Omit<ReasonDialogProps, 'onConfirm'> {
   onConfirm(request: { base64: string; password: string; reason: string }): Promise<unknown>;
 }
 

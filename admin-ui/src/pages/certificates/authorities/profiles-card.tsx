@@ -1,5 +1,5 @@
 /** How new certificates of people look, by mail domain. */
-import { ActionIcon, Group, Select, Stack, Text, TextInput } from '@mantine/core';
+import { ActionIcon, Group, Select, Stack, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -12,8 +12,9 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
+import { DomainSelect } from './domain-select.tsx';
 
 const KEYS = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
 const NONE = 'none';
@@ -42,9 +43,7 @@ export function ProfilesCard() {
   const canEdit = can('issuance.setProfile');
   return (
     <Surface title={t('profiles.title')}>
-      <Text size="sm" mb="md">
-        {t('profiles.text')}
-      </Text>
+      <BodyText mb="md">{t('profiles.text')}</BodyText>
       <Stack gap="sm">
         <RowList
           name={t('profiles.title')}
@@ -118,7 +117,6 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
     organization: row.profile.organization ?? NO_ORGANIZATION,
   });
   const { domain, profile, organization } = form.values;
-  const domains = useQuery({ queryKey: ['domains'], queryFn: () => api.people.domains.query() });
   const isNamed = organization.name.trim() !== '';
   return (
     <ReasonDialog
@@ -132,14 +130,7 @@ function ProfileDialog({ row, onClose }: ProfileDialogProps) {
       }}
       invalidates={[['profiles']]}
     >
-      <Select
-        label={t('profiles.for')}
-        {...form.field('domain')}
-        data={[
-          { value: '*', label: t('profiles.all') },
-          ...(domains.data ?? []).map((one) => ({ value: one.domain, label: one.domain })),
-        ]}
-      />
+      <DomainSelect {...form.field('domain')} />
       <NumberField
         label={t('profiles.validity')}
         min={90}

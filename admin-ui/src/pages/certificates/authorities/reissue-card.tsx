@@ -1,5 +1,5 @@
 /** Certificates of many people issued anew: begin, watch, pause, and the report. */
-import { Button, Group, Progress, Stack, Text } from '@mantine/core';
+import { Button, Group, Progress } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -9,8 +9,8 @@ import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { RowTitle } from '../../../components/text.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText, RowTitle } from '../../../components/text.tsx';
 import { ReissueDialog } from './reissue-dialog.tsx';
 
 const FOLLOWED_MS = 2_000;
@@ -34,27 +34,25 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
     else await api.issuance.resumeReissue.mutate({ perMinute: progress?.plan.perMinute ?? null, reason });
   };
   return (
-    <Surface title={t('reissue.title')}>
-      <Stack gap="md">
-        <Text size="sm">{t('reissue.text')}</Text>
-        {progress && <Report progress={progress} />}
-        {can('issuance.beginReissue') && (
-          <Group>
-            {isOpen ? (
-              <>
-                <SecondaryButton onClick={() => setStep(progress.state === 'running' ? 'pause' : 'resume')}>
-                  {t(progress.state === 'running' ? 'reissue.pause' : 'reissue.resume')}
-                </SecondaryButton>
-                <Button variant="subtle" onClick={() => setStep('cancel')}>
-                  {t('reissue.cancel')}
-                </Button>
-              </>
-            ) : (
-              <SecondaryButton onClick={() => setIsBeginning(true)}>{t('reissue.begin')}</SecondaryButton>
-            )}
-          </Group>
-        )}
-      </Stack>
+    <Card title={t('reissue.title')} gap="md">
+      <BodyText>{t('reissue.text')}</BodyText>
+      {progress && <Report progress={progress} />}
+      {can('issuance.beginReissue') && (
+        <Group>
+          {isOpen ? (
+            <>
+              <SecondaryButton onClick={() => setStep(progress.state === 'running' ? 'pause' : 'resume')}>
+                {t(progress.state === 'running' ? 'reissue.pause' : 'reissue.resume')}
+              </SecondaryButton>
+              <Button variant="subtle" onClick={() => setStep('cancel')}>
+                {t('reissue.cancel')}
+              </Button>
+            </>
+          ) : (
+            <SecondaryButton onClick={() => setIsBeginning(true)}>{t('reissue.begin')}</SecondaryButton>
+          )}
+        </Group>
+      )}
       {isBeginning && <ReissueDialog authorities={authorities} onClose={() => setIsBeginning(false)} />}
       <ReasonDialog
         opened={step !== null}
@@ -65,7 +63,7 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
         onConfirm={perform}
         invalidates={[['reissue']]}
       />
-    </Surface>
+    </Card>
   );
 }
 

@@ -1,12 +1,13 @@
 /** Who gets new certificates, how fast, and what becomes of the old ones. */
-import { NumberInput, Select, Switch, Text } from '@mantine/core';
+import { NumberInput, Select, Switch } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api, isApiError } from '../../../api/client.ts';
+import { api } from '../../../api/client.ts';
+import { domainsQuery } from '../../../api/queries.ts';
 import type { AuthorityRow } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { toast } from '../../../components/toast.tsx';
+import { BodyText } from '../../../components/text.tsx';
+import { useApprovalRedirect } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
 type Plan = Parameters<typeof api.issuance.beginReissue.mutate>[0];
@@ -26,7 +27,7 @@ function scopeOf(value: string): Plan['scope'] {
 
 export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
   const { t } = useTranslation();
-  const navigate = useNavigate();
+  const redirectForApproval = useApprovalRedirect();
   const form = useForm({
     whom: 'all',
     keepKeys: false,
@@ -36,7 +37,7 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
     perMinute: '' as number | string,
   });
   const { whom, revoke, first, perMinute, ...options } = form.values;
-  const domains = useQuery({ queryKey: ['domains'], queryFn: () => api.people.domains.query() });
+  const domains = useQuery(domainsQuery);
   const count = useQuery({
     queryKey: ['reissue', 'count', whom],
     queryFn: () => api.issuance.countReissue.query({ scope: scopeOf(whom) }),
@@ -51,13 +52,7 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
       ...options,
       reason,
     };
-    try {
-      await api.issuance.beginReissue.mutate(plan);
-    } catch (error) {
-      if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
-      toast(t('approvals.asked'));
-      void navigate({ to: '/approvals' });
-    }
+    await api.issuance.beginReissue.mutate(plan).catch(redirectForApproval);
   };
   const old = authorities.filter(
     ({ purpose, issues }) => purpose !== 'servers' && !issues.includes('people'),
@@ -83,7 +78,7 @@ export function ReissueDialog({ authorities, onClose }: ReissueDialogProps) {
           })),
         ]}
       />
-      {count.data !== undefined && <Text size="sm">{t('reissue.people', { count: count.data })}</Text>}
+      {count.data !== undefined && <BodyText>{t('reissue.people', { count: count.data })}</BodyText>}
       <Switch
         label={t('reissue.keepKeys')}
         description={t('reissue.keepKeysHelp')}

@@ -1,16 +1,16 @@
 /** Where the root's private key is: on the gateways, or in a safe and here for an hour. */
-import { Group, PasswordInput, Text } from '@mantine/core';
-import { useNavigate } from '@tanstack/react-router';
+import { Group, PasswordInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api, isApiError } from '../../../api/client.ts';
-import { invalidate } from '../../../api/query-client.ts';
+import { api } from '../../../api/client.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { useApprovalRedirect } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { KeyFileDialog } from './key-file-dialog.tsx';
 
@@ -18,8 +18,8 @@ const PASSWORD_CHARS_MIN = 12; // The server's own limit for this file.
 type Step = 'save' | 'remove' | 'lend';
 
 export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
-  const { t, i18n } = useTranslation();
-  const navigate = useNavigate();
+  const { t } = useTranslation();
+  const redirectForApproval = useApprovalRedirect();
   const [step, setStep] = useState<Step | null>(null);
   const form = useForm({ password: '' });
   const { password } = form.values;
@@ -29,17 +29,13 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
       saveFile(await api.authorities.saveKey.mutate({ password, reason }));
       toast(t('authorities.key.saved'));
     } catch (error) {
-      if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
-      toast(t('approvals.asked'));
-      void navigate({ to: '/approvals' });
+      redirectForApproval(error);
     }
     form.setValues({ password: '' });
   };
   return (
     <Surface title={t('authorities.key.title')}>
-      <Text size="sm" mb="md">
-        {t(`authorities.key.${place}`)}
-      </Text>
+      <BodyText mb="md">{t(`authorities.key.${place}`)}</BodyText>
       <Group>
         {place === 'here' ? (
           <>
@@ -80,11 +76,9 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
         action={t('authorities.key.remove.action')}
         dangerous
         onClose={close}
-        onConfirm={async (request) => {
-          await api.authorities.removeKey.mutate(request);
-          toast(t('authorities.key.remove.done'));
-          await invalidate(['authorities']);
-        }}
+        onConfirm={(request) => api.authorities.removeKey.mutate(request)}
+        success={t('authorities.key.remove.done')}
+        invalidates={[['authorities']]}
       />
       <KeyFileDialog
         opened={step === 'lend'}
@@ -94,9 +88,9 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
         onClose={close}
         onConfirm={async (request) => {
           const { untilMs } = await api.authorities.lendKey.mutate(request);
-          toast(t('authorities.key.lend.done', { time: formatDateTime(untilMs, i18n.language) }));
-          await invalidate(['authorities']);
+          toast(t('authorities.key.lend.done', { time: formatDateTime(untilMs) }));
         }}
+        invalidates={[['authorities']]}
       />
     </Surface>
   );

@@ -11,10 +11,9 @@ import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { formatDate, RelativeTime } from '../../../components/time.tsx';
-import { toast } from '../../../components/toast.tsx';
-import { shortName } from '../short-name.ts';
+import { formatFingerprint, formatValidity, shortName } from '../short-name.ts';
 
 interface Deciding {
   readonly row: UndecidedAuthority;
@@ -32,7 +31,6 @@ export function UndecidedCard() {
     if (deciding === null) return;
     const { row, trust } = deciding;
     await api.authorities.decide.mutate({ id: row.id, trust, reason });
-    toast(t(`undecided.${trust}.done`));
   };
   if (!query.data?.length) return null;
   const shown = deciding?.trust ?? 'trusted';
@@ -57,6 +55,7 @@ export function UndecidedCard() {
         action={t(`undecided.${shown}.action`)}
         onClose={() => setDeciding(null)}
         onConfirm={decide}
+        success={t(`undecided.${shown}.done`)}
         invalidates={[['authorities'], ['certificates']]}
       >
         {deciding && <Fingerprint id={deciding.row.id} />}
@@ -66,23 +65,22 @@ export function UndecidedCard() {
 }
 
 function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: Deciding): void }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
-  const day = (atMs: number): string => formatDate(atMs, i18n.language);
   return (
     <section className="sg-row" aria-label={shortName(row.name)}>
       <RowTitle long>{row.name}</RowTitle>
-      <Text size="sm">
-        {t('undecided.used', { count: row.mails, since: day(row.firstAtMs) })}{' '}
+      <BodyText>
+        {t('undecided.used', { count: row.mails, since: formatDate(row.firstAtMs) })}{' '}
         <RelativeTime atMs={row.lastAtMs} />
-      </Text>
+      </BodyText>
       <LongText>{t('undecided.by', { addresses: row.addresses.join(', ') })}</LongText>
       <LongText>
         {row.issuer === row.name
           ? t('authorities.root')
           : t('authorities.below', { name: shortName(row.issuer) })}
         {' · '}
-        {t('import.valid', { from: day(row.notBeforeMs), until: day(row.notAfterMs) })}
+        {formatValidity(row.notBeforeMs, row.notAfterMs, t)}
       </LongText>
       <Fingerprint id={row.id} />
       {can('authorities.decide') && (
@@ -103,7 +101,7 @@ function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: Decidi
 function Fingerprint({ id }: { id: string }) {
   return (
     <Text size="xs" className="sg-long">
-      SHA-256 <code>{id.replace('smime/', '').replace(/.{4}(?=.)/g, '$& ')}</code>
+      SHA-256 <code>{formatFingerprint(id.replace('smime/', ''))}</code>
     </Text>
   );
 }

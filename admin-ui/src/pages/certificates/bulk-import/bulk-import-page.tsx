@@ -1,27 +1,18 @@
 /** Thousands of keys and certificates from one file: sent in parts, followed while it works, with a report to save. */
-import {
-  Anchor,
-  Button,
-  FileInput,
-  Group,
-  PasswordInput,
-  Progress,
-  Stack,
-  Text,
-  TextInput,
-} from '@mantine/core';
+import { Button, FileInput, Group, PasswordInput, Progress, Stack, TextInput } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ImportJob } from '../../../api/types.ts';
 import { RowButton } from '../../../components/buttons.tsx';
+import { StackForm } from '../../../components/forms.tsx';
+import { TextLink } from '../../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { LongText } from '../../../components/text.tsx';
+import { BodyText, LongText } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { ImportReportRows, SHOWN } from './import-report-rows.tsx';
@@ -49,38 +40,32 @@ export function BulkImportPage() {
     <>
       <PageHeader
         title={t('importMany.title')}
-        lead={
-          <Anchor renderRoot={(props) => <Link to="/certificates" {...props} />}>
-            ← {t('certificate.back')}
-          </Anchor>
-        }
+        lead={<TextLink to="/certificates">← {t('certificate.back')}</TextLink>}
       />
       <Unfinished />
       <Surface>
-        <form onSubmit={submit}>
-          <Stack maw={560}>
-            <Text size="sm">{t('importMany.lead')}</Text>
-            <FileInput label={t('importMany.file')} {...form.field('file')} required />
-            <PasswordInput
-              label={t('importMany.password')}
-              description={t('importMany.passwordHelp')}
-              {...form.field('password')}
-              autoComplete="off"
-            />
-            <FileInput
-              label={t('importMany.passwords')}
-              description={t('importMany.passwordsHelp')}
-              {...form.field('passwords')}
-              clearable
-              clearButtonProps={{ 'aria-label': t('importMany.clear') }}
-            />
-            <Group>
-              <Button type="submit" loading={job.isRunning} disabled={file === null}>
-                {t('importMany.look')}
-              </Button>
-            </Group>
-          </Stack>
-        </form>
+        <StackForm onSubmit={submit} maw={560}>
+          <BodyText>{t('importMany.lead')}</BodyText>
+          <FileInput label={t('importMany.file')} {...form.field('file')} required />
+          <PasswordInput
+            label={t('importMany.password')}
+            description={t('importMany.passwordHelp')}
+            {...form.field('password')}
+            autoComplete="off"
+          />
+          <FileInput
+            label={t('importMany.passwords')}
+            description={t('importMany.passwordsHelp')}
+            {...form.field('passwords')}
+            clearable
+            clearButtonProps={{ 'aria-label': t('importMany.clear') }}
+          />
+          <Group>
+            <Button type="submit" loading={job.isRunning} disabled={file === null}>
+              {t('importMany.look')}
+            </Button>
+          </Group>
+        </StackForm>
       </Surface>
       <ErrorNotice error={job.error} />
       {job.sent !== null && <Sending part={job.sent} />}
@@ -89,15 +74,13 @@ export function BulkImportPage() {
           {isLook &&
             job.state.state === 'done' &&
             job.state.counts.new + job.state.counts['already-known'] > 0 && (
-              <form onSubmit={confirm}>
-                <Stack maw={560} p="md">
-                  <Notice tone="warn">{t('import.compare')}</Notice>
-                  <TextInput label={t('import.reason')} {...form.field('reason')} maxLength={500} />
-                  <Group>
-                    <Button type="submit">{t('import.confirm')}</Button>
-                  </Group>
-                </Stack>
-              </form>
+              <StackForm onSubmit={confirm} maw={560} p="md">
+                <Notice tone="warn">{t('import.compare')}</Notice>
+                <TextInput label={t('import.reason')} {...form.field('reason')} maxLength={500} />
+                <Group>
+                  <Button type="submit">{t('import.confirm')}</Button>
+                </Group>
+              </StackForm>
             )}
         </Report>
       )}
@@ -107,7 +90,7 @@ export function BulkImportPage() {
 
 /** The file is not kept here, since it holds private keys: it has to be given again. */
 function Unfinished() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['imports', 'unfinished'],
     queryFn: () => api.imports.unfinished.query(),
@@ -117,7 +100,7 @@ function Unfinished() {
     <Notice tone="warn" title={t('importMany.unfinished')}>
       {query.data.map(({ fileName, startedAtMs, files }) => (
         <LongText key={startedAtMs}>
-          {t('importMany.goOn', { fileName, count: files, at: formatDateTime(startedAtMs, i18n.language) })}
+          {t('importMany.goOn', { fileName, count: files, at: formatDateTime(startedAtMs) })}
         </LongText>
       ))}
     </Notice>
@@ -128,7 +111,7 @@ function Sending({ part }: { part: number }) {
   const { t } = useTranslation();
   return (
     <Stack gap={4}>
-      <Text size="sm">{t('importMany.sending')}</Text>
+      <BodyText>{t('importMany.sending')}</BodyText>
       <Progress value={part * 100} aria-label={t('importMany.sending')} />
     </Stack>
   );
@@ -162,7 +145,7 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
       }
       flush
     >
-      <Text size="sm" px="md" pb="sm" role="status">
+      <BodyText px="md" pb="sm" role="status">
         {t(fileName ? 'importMany.countsFound' : 'importMany.counts', {
           fresh: job.counts.new,
           imported: job.counts.imported,
@@ -170,12 +153,12 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
           refused: job.counts.refused,
         })}
         {job.filesBefore > 0 && ` ${t('importMany.before', { count: job.filesBefore })}`}
-      </Text>
+      </BodyText>
       <ImportReportRows entries={job.entries} />
       {unshown > 0 && (
-        <Text size="sm" px="md" py="sm">
+        <BodyText px="md" py="sm">
           {t('importMany.more', { number: unshown })}
-        </Text>
+        </BodyText>
       )}
       {children}
     </Surface>

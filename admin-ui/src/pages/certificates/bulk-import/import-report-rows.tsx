@@ -2,19 +2,13 @@
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportJob } from '../../../api/types.ts';
-import { StatusBadge, type Tone } from '../../../components/mark.tsx';
+import { StatusBadge } from '../../../components/mark.tsx';
 import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
-import { About } from '../report-list.tsx';
+import { About, OUTCOME_TONES } from '../report-list.tsx';
 
 type Entry = ImportJob['entries'][number];
 
 export const SHOWN = 100; // A page of them; nobody scrolls through thousands.
-const TONES: Record<Entry['outcome'], Tone> = {
-  new: 'calm',
-  imported: 'good',
-  'already-known': 'none',
-  refused: 'bad',
-};
 
 export function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
   const { t } = useTranslation();
@@ -28,7 +22,7 @@ export function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
     <div className="sg-row" key={index}>
       <Group justify="space-between" gap="xs">
         <RowTitle long>{entry.name}</RowTitle>
-        <StatusBadge tone={TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</StatusBadge>
+        <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</StatusBadge>
       </Group>
       <Caption long>{entry.file}</Caption>
       {entry.about && <About about={entry.about} />}

@@ -1,5 +1,5 @@
 /** Keys that came for an address, each beside the one in use: compared and decided here. */
-import { Button, Group, SimpleGrid, Text } from '@mantine/core';
+import { Button, Group, SimpleGrid } from '@mantine/core';
 import { IconCircleCheck } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -10,6 +10,7 @@ import { RowButton } from '../../../components/buttons.tsx';
 import { EmptyState } from '../../../components/empty-state.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { PagedList } from '../../../components/searched-list.tsx';
+import { ItemTitle } from '../../../components/text.tsx';
 import { CertificateTabs } from '../certificate-tabs.tsx';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
 import { ComparedKey } from './compared-key.tsx';
@@ -62,9 +63,7 @@ function ConflictItem({ conflict, onDecide }: { conflict: Conflict; onDecide(one
   const { address, came, inUse } = conflict;
   return (
     <section className="sg-row" aria-label={address}>
-      <Text fw={600} className="sg-long">
-        {address}
-      </Text>
+      <ItemTitle>{address}</ItemTitle>
       <SimpleGrid cols={{ base: 1, sm: 2 }} my="sm">
         <ComparedKey title={t('conflicts.inUse')} row={inUse} />
         <ComparedKey title={t('conflicts.came')} row={came} />

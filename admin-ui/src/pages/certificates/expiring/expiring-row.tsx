@@ -1,13 +1,13 @@
 /** One thing that ends: whose it is, when, and what happens then. */
 
-import { Anchor, Group, Text } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../../api/past.ts';
 import type { ExpiringRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { StatusBadge, type Tone } from '../../../components/mark.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
 
 const DAY_MS = 86_400_000;
@@ -24,19 +24,14 @@ function Remedy({ row: { what } }: { row: ExpiringRow }) {
   const can = useCan();
   if (what !== 'server-file' || !can('serverCertificates.list')) return null;
   return (
-    <Anchor
-      size="sm"
-      underline="always"
-      renderRoot={(props) => <Link to="/system/certificates" {...props} />}
-    >
+    <TextLink size="sm" underline="always" to="/system/certificates">
       {t('ending.replace')}
-    </Anchor>
+    </TextLink>
   );
 }
 
 export function ExpiringItem({ row }: { row: ExpiringRow }) {
-  const { t, i18n } = useTranslation();
-  const [technology = '', fingerprint = ''] = row.id?.split('/') ?? [];
+  const { t } = useTranslation();
   return (
     <div className="sg-row">
       <Group justify="space-between" gap="xs">
@@ -44,24 +39,15 @@ export function ExpiringItem({ row }: { row: ExpiringRow }) {
           {row.id === null ? (
             row.name
           ) : (
-            <Anchor
-              inherit
-              renderRoot={(props) => (
-                <Link
-                  to="/certificates/$technology/$fingerprint"
-                  params={{ technology, fingerprint }}
-                  {...props}
-                />
-              )}
-            >
+            <TextLink inherit {...certificateLink(row.id)}>
               {row.name}
-            </Anchor>
+            </TextLink>
           )}
         </RowTitle>
-        <StatusBadge tone={toneOf(row.endsAtMs)}>{formatDate(row.endsAtMs, i18n.language)}</StatusBadge>
+        <StatusBadge tone={toneOf(row.endsAtMs)}>{formatDate(row.endsAtMs)}</StatusBadge>
       </Group>
       <Caption>{t(`ending.what.${row.what}.name`)}</Caption>
-      <Text size="sm">{t(`ending.what.${row.what}.next`)}</Text>
+      <BodyText>{t(`ending.what.${row.what}.next`)}</BodyText>
       <Remedy row={row} />
     </div>
   );

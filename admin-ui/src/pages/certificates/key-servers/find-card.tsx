@@ -7,9 +7,10 @@ import type { FoundKey, SourceFindings } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
@@ -39,33 +40,29 @@ export function FindCard() {
     find.mutate();
   };
   return (
-    <Surface title={t('keyServers.find')}>
-      <Stack gap="md">
-        <form onSubmit={submit}>
-          <Group align="flex-end" gap="sm">
-            <TextInput
-              flex="1 1 220px"
-              type="email"
-              label={t('keyServers.findAddress')}
-              placeholder="partner@example.com"
-              {...form.field('address')}
-            />
-            <SecondaryButton type="submit" loading={find.isPending}>
-              {t('keyServers.findNow')}
-            </SecondaryButton>
-          </Group>
-        </form>
-        <ErrorNotice error={find.error} />
-        <Stack gap="md" aria-live="polite">
-          {find.data?.length === 0 && <Text size="sm">{t('keyServers.nobodyAsked')}</Text>}
-          {find.data?.map((findings) => (
-            <Findings
-              key={findings.source}
-              findings={findings}
-              onTake={(key) => setTaking({ source: findings.source, key })}
-            />
-          ))}
-        </Stack>
+    <Card title={t('keyServers.find')} gap="md">
+      <InlineForm onSubmit={submit}>
+        <TextInput
+          flex="1 1 220px"
+          type="email"
+          label={t('keyServers.findAddress')}
+          placeholder="partner@example.com"
+          {...form.field('address')}
+        />
+        <SecondaryButton type="submit" loading={find.isPending}>
+          {t('keyServers.findNow')}
+        </SecondaryButton>
+      </InlineForm>
+      <ErrorNotice error={find.error} />
+      <Stack gap="md" aria-live="polite">
+        {find.data?.length === 0 && <BodyText>{t('keyServers.nobodyAsked')}</BodyText>}
+        {find.data?.map((findings) => (
+          <Findings
+            key={findings.source}
+            findings={findings}
+            onTake={(key) => setTaking({ source: findings.source, key })}
+          />
+        ))}
       </Stack>
       <ReasonDialog
         opened={taking !== null}
@@ -76,7 +73,7 @@ export function FindCard() {
       >
         {taking?.key.entry.about && <About about={taking.key.entry.about} />}
       </ReasonDialog>
-    </Surface>
+    </Card>
   );
 }
 
@@ -87,8 +84,8 @@ function Findings({ findings, onTake }: { findings: SourceFindings; onTake(key: 
   return (
     <div>
       <RowTitle>{source}</RowTitle>
-      {problem !== '' && <Text size="sm">{t('keyServers.problem', { problem })}</Text>}
-      {problem === '' && keys.length === 0 && <Text size="sm">{t('keyServers.knowsNone')}</Text>}
+      {problem !== '' && <BodyText>{t('keyServers.problem', { problem })}</BodyText>}
+      {problem === '' && keys.length === 0 && <BodyText>{t('keyServers.knowsNone')}</BodyText>}
       <Stack gap="sm" mt={4}>
         {keys.map((key) => (
           <Group key={key.entry.id ?? key.base64} justify="space-between" align="flex-start" wrap="nowrap">

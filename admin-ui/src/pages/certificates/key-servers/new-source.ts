@@ -28,6 +28,3 @@ export function newSource(kind: KeySource['kind'], name: string): KeySource {
       };
   }
 }
-
-/** As people write lists: commas, semicolons, spaces. */
-export const splitPatterns = (text: string): string[] => text.split(/[\s,;]+/).filter((part) => part !== '');

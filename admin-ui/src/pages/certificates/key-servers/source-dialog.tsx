@@ -6,8 +6,7 @@ import { FormDialog } from '../../../components/form-dialog.tsx';
 import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import { changedUser, StartTlsField, TrustedCaField } from '../../../components/server-fields.tsx';
 import type { Form } from '../../../components/use-form.ts';
-import { useForm } from '../../../components/use-form.ts';
-import { splitPatterns } from './new-source.ts';
+import { splitList, useForm } from '../../../components/use-form.ts';
 
 interface SourceDialogProps {
   readonly source: KeySource;
@@ -27,7 +26,7 @@ export function SourceDialog({ source, taken, onClose, onDone }: SourceDialogPro
   const isServerMissing = 'server' in draft && !/^\w+:\/\/[^\s/]+\/?$/.test(draft.server);
   const name = draft.name.trim();
   const apply = (): void => {
-    if (name !== '') onDone({ ...draft, name, addresses: splitPatterns(addressList) });
+    if (name !== '') onDone({ ...draft, name, addresses: splitList(addressList) });
   };
   return (
     <FormDialog

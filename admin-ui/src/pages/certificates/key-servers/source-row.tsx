@@ -1,8 +1,9 @@
 /** One server of the list: what it is, whom it is asked about, what its word counts. */
-import { ActionIcon, Group } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { IconArrowUp, IconPencil, IconTrash } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
+import { IconButton } from '../../../components/buttons.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
 
 interface SourceItemProps {
@@ -36,16 +37,7 @@ export function SourceItem({ source, onEdit, onUp, onRemove }: SourceItemProps) 
       <Group gap={4} wrap="nowrap">
         {actions.map(({ act, icon: Icon, label }) =>
           act === null ? null : (
-            <ActionIcon
-              key={label}
-              variant="subtle"
-              color="gray.7"
-              aria-label={label}
-              title={label}
-              onClick={act}
-            >
-              <Icon size={18} />
-            </ActionIcon>
+            <IconButton key={label} icon={Icon} label={label} title={label} onClick={act} />
           ),
         )}
       </Group>

@@ -1,5 +1,5 @@
 /** The list of servers in their order, and the limits; saved together, with a reason. */
-import { Button, Group, Menu, Stack, Text, TextInput } from '@mantine/core';
+import { Button, Group, Menu, TextInput } from '@mantine/core';
 import { IconPlus, IconWorldSearch } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -12,10 +12,10 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Caption } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
-import { newSource, SOURCE_KINDS, splitPatterns } from './new-source.ts';
+import { Card, Surface } from '../../../components/surface.tsx';
+import { BodyText, Caption } from '../../../components/text.tsx';
+import { splitList, useForm } from '../../../components/use-form.ts';
+import { newSource, SOURCE_KINDS } from './new-source.ts';
 import { SourceDialog } from './source-dialog.tsx';
 import { SourceItem } from './source-row.tsx';
 
@@ -33,7 +33,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   const [editing, setEditing] = useState<{ at: number; source: KeySource } | null>(null);
   const [saving, setSaving] = useState(false);
   const canEdit = can('keySearch.set');
-  const wanted = { ...draft, never: splitPatterns(draft.never) };
+  const wanted = { ...draft, never: splitList(draft.never) };
   const isChanged = JSON.stringify(wanted) !== JSON.stringify(state.search);
   const { sources } = draft;
   const put = (changed: readonly KeySource[]): void => form.setValues({ sources: [...changed] });
@@ -57,7 +57,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
               setEditing({ at: sources.length, source: newSource(kind, t(`keyServers.kind.${kind}.name`)) })
             }
           >
-            <Text size="sm">{t(`keyServers.kind.${kind}.name`)}</Text>
+            <BodyText>{t(`keyServers.kind.${kind}.name`)}</BodyText>
             <Caption maw={320}>{t(`keyServers.kind.${kind}.does`)}</Caption>
           </Menu.Item>
         ))}
@@ -104,35 +104,29 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
         <Notice tone="warn">{t('keyServers.noResolver')}</Notice>
       )}
       {sources.length > 0 && (
-        <Surface title={t('keyServers.limits')}>
-          <Stack gap="sm">
-            <TextInput
-              label={t('keyServers.never')}
-              description={t('keyServers.neverHelp')}
-              {...form.field('never')}
-              disabled={!canEdit}
-            />
-            <NumberField
-              label={t('keyServers.wait')}
-              description={t('keyServers.waitHelp')}
-              min={1}
-              max={60}
-              maw={280}
-              disabled={!canEdit}
-              value={draft.waitMs / SECOND_MS}
-              onChange={(seconds) => form.setValues({ waitMs: seconds * SECOND_MS })}
-            />
-          </Stack>
-        </Surface>
+        <Card title={t('keyServers.limits')}>
+          <TextInput
+            label={t('keyServers.never')}
+            description={t('keyServers.neverHelp')}
+            {...form.field('never')}
+            disabled={!canEdit}
+          />
+          <NumberField
+            label={t('keyServers.wait')}
+            description={t('keyServers.waitHelp')}
+            min={1}
+            max={60}
+            maw={280}
+            disabled={!canEdit}
+            value={draft.waitMs / SECOND_MS}
+            onChange={(seconds) => form.setValues({ waitMs: seconds * SECOND_MS })}
+          />
+        </Card>
       )}
       {canEdit && isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('keyServers.save')}</Button>
-          <SecondaryButton
-            onClick={() => form.setValues({ ...state.search, never: state.search.never.join(', ') })}
-          >
-            {t('cancel')}
-          </SecondaryButton>
+          <SecondaryButton onClick={form.reset}>{t('cancel')}</SecondaryButton>
         </Group>
       )}
       {editing && (

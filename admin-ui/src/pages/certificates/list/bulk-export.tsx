@@ -3,7 +3,7 @@ import { Group } from '@mantine/core';
 import { IconDownload } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { runs, SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { useAction } from '../../../components/use-action.ts';
@@ -15,11 +15,7 @@ export function BulkExport({ kind, search }: { kind: 'own' | 'partner'; search: 
     <>
       <ErrorNotice error={saving.error} />
       <Group>
-        <SecondaryButton
-          leftSection={<IconDownload size={16} aria-hidden />}
-          loading={saving.isPending}
-          onClick={() => saving.mutate()}
-        >
+        <SecondaryButton leftSection={<IconDownload size={16} aria-hidden />} {...runs(saving)}>
           {t('export.many')}
         </SecondaryButton>
       </Group>

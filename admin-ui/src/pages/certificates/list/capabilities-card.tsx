@@ -1,5 +1,5 @@
 /** What a partner's mail program reads, and the algorithms that are used because of it; an operator may choose others. */
-import { DataList, Select, Stack } from '@mantine/core';
+import { DataList, Select } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -7,7 +7,8 @@ import type { CertificateDetail } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { Fact } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
@@ -28,37 +29,30 @@ const SIGN_FORMS = [BY_RULES, 'clear', 'opaque'] as const;
 const HEADERS = [BY_RULES, 'hidden'] as const;
 
 export function CapabilitiesCard({ abilities: a }: { abilities: Capabilities }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const [opened, setOpened] = useState(false);
-  const item = (label: string, value: string) => (
-    <DataList.Item>
-      <DataList.ItemLabel>{t(`abilities.${label}`)}</DataList.ItemLabel>
-      <DataList.ItemValue className="sg-long">{value}</DataList.ItemValue>
-    </DataList.Item>
-  );
+  const item = (label: string, value: string) => <Fact label={t(`abilities.${label}`)}>{value}</Fact>;
   const announced =
     a.announcedAtMs === null
       ? t('abilities.nothing')
-      : `${a.announced.join(', ')} (${formatDateTime(a.announcedAtMs, i18n.language)})`;
+      : `${a.announced.join(', ')} (${formatDateTime(a.announcedAtMs)})`;
   return (
-    <Surface title={t('abilities.title', { address: a.address })}>
-      <Stack gap="sm" align="flex-start">
-        <DataList labelWidth={160}>
-          {item('content', a.content)}
-          {item('keyTransport', t(`keyTransport.${a.keyTransport}`, a.keyTransport))}
-          {item('signature', t(`rsaPadding.${a.signature}`))}
-          {item('announced', announced)}
-          {item('profile', t(`profile.${a.profile}.name`, a.profile))}
-          {item('signForm', t(`mailForm.${a.form.signForm ?? BY_RULES}`))}
-          {item('headers', t(`mailForm.${a.form.headers ?? BY_RULES}`))}
-        </DataList>
-        {can('certificates.chooseProfile') && (
-          <SecondaryButton onClick={() => setOpened(true)}>{t('abilities.choose')}</SecondaryButton>
-        )}
-      </Stack>
+    <Card title={t('abilities.title', { address: a.address })} align="flex-start">
+      <DataList labelWidth={160}>
+        {item('content', a.content)}
+        {item('keyTransport', t(`keyTransport.${a.keyTransport}`, a.keyTransport))}
+        {item('signature', t(`rsaPadding.${a.signature}`))}
+        {item('announced', announced)}
+        {item('profile', t(`profile.${a.profile}.name`, a.profile))}
+        {item('signForm', t(`mailForm.${a.form.signForm ?? BY_RULES}`))}
+        {item('headers', t(`mailForm.${a.form.headers ?? BY_RULES}`))}
+      </DataList>
+      {can('certificates.chooseProfile') && (
+        <SecondaryButton onClick={() => setOpened(true)}>{t('abilities.choose')}</SecondaryButton>
+      )}
       <ProfileDialog abilities={a} opened={opened} onClose={() => setOpened(false)} />
-    </Surface>
+    </Card>
   );
 }
 

@@ -1,6 +1,6 @@
 /** One certificate or key: whose, by whom, until when, whether it is used and why not, and what was done with it. */
 
-import { Anchor, DataList, Group, List, SimpleGrid, Stack, Text } from '@mantine/core';
+import { DataList, Group, List, SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
@@ -8,12 +8,14 @@ import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { HistoryLink } from '../../../auth/history-link.tsx';
 import { useCan } from '../../../auth/use-session.ts';
+import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Caption, Hint, RowTitle } from '../../../components/text.tsx';
+import { Card, Surface } from '../../../components/surface.tsx';
+import { Caption, Fact, Hint, ItemTitle, RowTitle } from '../../../components/text.tsx';
 import { formatDate, formatDateTime } from '../../../components/time.tsx';
+import { formatFingerprint } from '../short-name.ts';
 import { SigningRequest } from '../signing-request.tsx';
 import { CapabilitiesCard } from './capabilities-card.tsx';
 import { CertificateActions } from './certificate-actions.tsx';
@@ -35,11 +37,7 @@ export function CertificatePage() {
     <>
       <PageHeader
         title={query.data?.addresses[0] ?? query.data?.name ?? t('certificate.title')}
-        lead={
-          <Anchor renderRoot={(props) => <Link to="/certificates" {...props} />}>
-            ← {t('certificate.back')}
-          </Anchor>
-        }
+        lead={<TextLink to="/certificates">← {t('certificate.back')}</TextLink>}
         actions={query.data && <CertificateActions certificate={query.data} />}
       />
       <QueryResult query={query}>{(certificate) => <Details certificate={certificate} />}</QueryResult>
@@ -85,27 +83,15 @@ function Details({ certificate }: { certificate: CertificateDetail }) {
   );
 }
 
-const GROUP_CHARS = 4;
-
-/** Read aloud on the telephone, four at a time. */
-function inGroups(hex: string): string {
-  return hex.match(new RegExp(`.{1,${GROUP_CHARS}}`, 'g'))?.join(' ') ?? '';
-}
-
 function Facts({ certificate: c }: { certificate: CertificateDetail }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const item = (label: string, value: React.ReactNode) => (
-    <DataList.Item>
-      <DataList.ItemLabel>{t(`certificate.${label}`)}</DataList.ItemLabel>
-      <DataList.ItemValue className="sg-long">{value}</DataList.ItemValue>
-    </DataList.Item>
+    <Fact label={t(`certificate.${label}`)}>{value}</Fact>
   );
   return (
     <Surface>
       <Group justify="space-between" mb="sm">
-        <Text fw={600} className="sg-long">
-          {c.name}
-        </Text>
+        <ItemTitle>{c.name}</ItemTitle>
         <CertificateState row={c} />
       </Group>
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing={{ base: 4, md: 'xl' }}>
@@ -117,25 +103,22 @@ function Facts({ certificate: c }: { certificate: CertificateDetail }) {
           {item('algorithm', c.algorithm)}
         </DataList>
         <DataList labelWidth={130}>
-          {item('from', formatDate(c.notBeforeMs, i18n.language))}
-          {item(
-            'until',
-            c.notAfterMs === null ? t('certificates.noEnd') : formatDate(c.notAfterMs, i18n.language),
-          )}
+          {item('from', formatDate(c.notBeforeMs))}
+          {item('until', c.notAfterMs === null ? t('certificates.noEnd') : formatDate(c.notAfterMs))}
           {item('issuer', c.issuer || '–')}
           {item('trust', t(`trust.${c.trust}`))}
           {item('origin', t(`origin.${c.isAutocrypt ? 'autocrypt' : c.origin}`))}
-          {c.importedAtMs !== null && item('since', formatDate(c.importedAtMs, i18n.language))}
+          {c.importedAtMs !== null && item('since', formatDate(c.importedAtMs))}
         </DataList>
       </SimpleGrid>
       <DataList labelWidth={130} mt="xs">
         {item('subject', c.subject)}
         {c.serial !== '' && item('serial', <code>{c.serial}</code>)}
-        {item('fingerprint', <code>{inGroups(c.fingerprint)}</code>)}
+        {item('fingerprint', <code>{formatFingerprint(c.fingerprint)}</code>)}
         {c.revokedAtMs !== null &&
           item(
             'revokedAt',
-            `${formatDateTime(c.revokedAtMs, i18n.language)} (${t(`revocation.${c.revocationReason}`, c.revocationReason)})`,
+            `${formatDateTime(c.revokedAtMs)} (${t(`revocation.${c.revocationReason}`, c.revocationReason)})`,
           )}
       </DataList>
     </Surface>
@@ -148,15 +131,12 @@ function Chain({ certificate }: { certificate: CertificateDetail }) {
     <Surface title={t('certificate.chain')}>
       <List type="ordered" size="sm" spacing={4}>
         {certificate.chain.map((link) => {
-          const [technology = '', fingerprint = ''] = link.id?.split('/') ?? [];
           return (
             <List.Item key={link.id ?? link.name}>
               {link.id === null || link.id === certificate.id ? (
                 link.name
               ) : (
-                <Link to="/certificates/$technology/$fingerprint" params={{ technology, fingerprint }}>
-                  {link.name}
-                </Link>
+                <Link {...certificateLink(link.id)}>{link.name}</Link>
               )}
             </List.Item>
           );
@@ -167,9 +147,9 @@ function Chain({ certificate }: { certificate: CertificateDetail }) {
 }
 
 function History({ certificate }: { certificate: CertificateDetail }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   return (
-    <Surface
+    <Card
       title={t('certificate.history')}
       aside={
         <HistoryLink
@@ -178,19 +158,18 @@ function History({ certificate }: { certificate: CertificateDetail }) {
           name={certificate.name}
         />
       }
+      gap="xs"
     >
-      <Stack gap="xs">
-        {certificate.history.map((event) => (
-          <div key={event.position}>
-            <RowTitle>{t(`event.${event.kind}`, event.kind)}</RowTitle>
-            <Caption long>
-              {formatDateTime(event.atMs, i18n.language)} · {event.actor}
-              {event.reason !== '' && ` · ${event.reason}`}
-            </Caption>
-          </div>
-        ))}
-        {certificate.history.length === 0 && <Hint>{t('certificate.noHistory')}</Hint>}
-      </Stack>
-    </Surface>
+      {certificate.history.map((event) => (
+        <div key={event.position}>
+          <RowTitle>{t(`event.${event.kind}`, event.kind)}</RowTitle>
+          <Caption long>
+            {formatDateTime(event.atMs)} · {event.actor}
+            {event.reason !== '' && ` · ${event.reason}`}
+          </Caption>
+        </div>
+      ))}
+      {certificate.history.length === 0 && <Hint>{t('certificate.noHistory')}</Hint>}
+    </Card>
   );
 }

@@ -1,6 +1,6 @@
 /** All keys and certificates: ours, partners', authorities'; found, looked at, imported by dropping a file. */
 
-import { Box, Button, Group, SegmentedControl, Stack, Text } from '@mantine/core';
+import { Box, Button, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useDebouncedValue, useDisclosure } from '@mantine/hooks';
 import { IconCertificate, IconUpload } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
@@ -13,13 +13,14 @@ import { useCan } from '../../../auth/use-session.ts';
 import { fetchAllPages } from '../../../components/all-pages.ts';
 import { EmptyState } from '../../../components/empty-state.tsx';
 import { ExportButton } from '../../../components/export-button.tsx';
+import { ButtonLink, certificateLink } from '../../../components/links.tsx';
 import { SortSelect } from '../../../components/order-choice.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { Pager } from '../../../components/pager.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { SearchField } from '../../../components/search-field.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
 import { CertificateTabs } from '../certificate-tabs.tsx';
 import { ImportDialog } from '../import-dialog.tsx';
@@ -75,12 +76,9 @@ export function CertificatesPage() {
         actions={
           <>
             {can('certificates.recoverable') && (
-              <Button
-                variant="default"
-                renderRoot={(props) => <Link to="/certificates/recovery" {...props} />}
-              >
+              <ButtonLink variant="default" to="/certificates/recovery">
                 {t('recovery.open')}
-              </Button>
+              </ButtonLink>
             )}
             {can('certificates.import') && importButton}
           </>
@@ -155,8 +153,7 @@ export function CertificatesPage() {
 }
 
 function CertificateItem({ row }: { row: CertificateRow }) {
-  const { t, i18n } = useTranslation();
-  const [technology = '', fingerprint = ''] = row.id.split('/');
+  const { t } = useTranslation();
   const first = row.addresses[0] ?? shortName(row.name);
   const second = first.includes(shortName(row.name)) ? '' : shortName(row.name);
   const facts = [
@@ -166,24 +163,16 @@ function CertificateItem({ row }: { row: CertificateRow }) {
     row.usage.map((use) => t(`usage.${use}`)).join(', '), // Of a server: none.
     row.notAfterMs === null
       ? t('certificates.noEnd')
-      : t('certificates.until', { day: formatDate(row.notAfterMs, i18n.language) }),
+      : t('certificates.until', { day: formatDate(row.notAfterMs) }),
     row.kind === 'authority' ? '' : shortName(row.issuer),
   ];
   return (
-    <Link
-      to="/certificates/$technology/$fingerprint"
-      params={{ technology, fingerprint }}
-      className="sg-row-link"
-    >
+    <Link {...certificateLink(row.id)} className="sg-row-link">
       <Group justify="space-between" gap="xs">
         <RowTitle long>{first}</RowTitle>
         <CertificateState row={row} />
       </Group>
-      {second !== '' && (
-        <Text size="sm" truncate>
-          {second}
-        </Text>
-      )}
+      {second !== '' && <BodyText truncate>{second}</BodyText>}
       <Caption long>{facts.filter((text) => text !== '').join(' · ')}</Caption>
     </Link>
   );

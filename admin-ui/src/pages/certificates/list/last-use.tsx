@@ -1,10 +1,9 @@
 /** When a key was last used for mail of an address, and the way to all of its mails. */
-import { Anchor } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateRow, MessageRow } from '../../../api/types.ts';
+import { TextLink } from '../../../components/links.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { RelativeTime } from '../../../components/time.tsx';
 
@@ -24,13 +23,9 @@ export function LastUse({ address, technology }: LastUseProps) {
   const last = query.data?.rows.find((row) => isProtected(row, technology));
   return (
     <div>
-      <Anchor
-        size="sm"
-        className="sg-long"
-        renderRoot={(props) => <Link to="/mails" search={{ search: address, state: undefined }} {...props} />}
-      >
+      <TextLink size="sm" className="sg-long" to="/mails" search={{ search: address }}>
         {t('certificate.mails', { address })}
-      </Anchor>
+      </TextLink>
       {last && (
         <Hint>
           {t(last.zone === 'outside' ? 'certificate.lastIn' : 'certificate.lastOut')}{' '}

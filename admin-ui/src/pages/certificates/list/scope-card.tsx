@@ -1,13 +1,14 @@
 /** Whom a certificate or key is used for beside the addresses that it names, and what tags in those addresses mean. */
-import { Button, Group, List, Select, Stack, Text, TextInput } from '@mantine/core';
+import { Group, List, Select, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateDetail } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { SecondaryButton, SubtleButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 type Tags = CertificateDetail['reach']['tags'][number];
@@ -24,51 +25,41 @@ export function ScopeCard({ certificate }: { certificate: CertificateDetail }) {
   const { assignedTo, tags } = certificate.reach;
   const canAssign = can('certificates.assign') && certificate.kind !== 'authority';
   return (
-    <Surface title={t('reach.title')}>
-      <Stack gap="sm" align="flex-start">
-        {assignedTo.length === 0 && certificate.kind === 'partner' && (
-          <Text size="sm">{t(certificate.addresses.length === 0 ? 'reach.nobody' : 'reach.named')}</Text>
-        )}
-        <List size="sm" listStyleType="none">
-          {assignedTo.map((to) => (
-            <List.Item key={to}>
-              <Group gap="xs">
-                {t('reach.assigned', { to })}
-                {canAssign && (
-                  <Button
-                    size="compact-sm"
-                    variant="subtle"
-                    onClick={() => setEdit({ kind: 'unassign', to })}
-                  >
-                    {t('reach.unassign')}
-                  </Button>
-                )}
-              </Group>
-            </List.Item>
-          ))}
-          {tags.map((one) => (
-            <List.Item key={one.domain}>
-              <Group gap="xs">
-                {t(one.mark === 'none' ? 'reach.noTags' : 'reach.tags', one)}
-                {can('certificates.chooseTagMark') && (
-                  <Button
-                    size="compact-sm"
-                    variant="subtle"
-                    onClick={() => setEdit({ kind: 'tags', ...one })}
-                  >
-                    {t('reach.change')}
-                  </Button>
-                )}
-              </Group>
-            </List.Item>
-          ))}
-        </List>
-        {canAssign && (
-          <SecondaryButton onClick={() => setEdit({ kind: 'assign' })}>{t('reach.assign')}</SecondaryButton>
-        )}
-      </Stack>
+    <Card title={t('reach.title')} align="flex-start">
+      {assignedTo.length === 0 && certificate.kind === 'partner' && (
+        <BodyText>{t(certificate.addresses.length === 0 ? 'reach.nobody' : 'reach.named')}</BodyText>
+      )}
+      <List size="sm" listStyleType="none">
+        {assignedTo.map((to) => (
+          <List.Item key={to}>
+            <Group gap="xs">
+              {t('reach.assigned', { to })}
+              {canAssign && (
+                <SubtleButton onClick={() => setEdit({ kind: 'unassign', to })}>
+                  {t('reach.unassign')}
+                </SubtleButton>
+              )}
+            </Group>
+          </List.Item>
+        ))}
+        {tags.map((one) => (
+          <List.Item key={one.domain}>
+            <Group gap="xs">
+              {t(one.mark === 'none' ? 'reach.noTags' : 'reach.tags', one)}
+              {can('certificates.chooseTagMark') && (
+                <SubtleButton onClick={() => setEdit({ kind: 'tags', ...one })}>
+                  {t('reach.change')}
+                </SubtleButton>
+              )}
+            </Group>
+          </List.Item>
+        ))}
+      </List>
+      {canAssign && (
+        <SecondaryButton onClick={() => setEdit({ kind: 'assign' })}>{t('reach.assign')}</SecondaryButton>
+      )}
       {edit && <ScopeDialog certificate={certificate} edit={edit} onClose={() => setEdit(null)} />}
-    </Surface>
+    </Card>
   );
 }
 

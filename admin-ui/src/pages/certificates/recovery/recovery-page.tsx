@@ -1,14 +1,16 @@
 /** Somebody left, or lost everything: the keys that read their old mail, chosen and saved as one file. */
-import { Anchor, Button, Checkbox, Group, Stack, Text, TextInput } from '@mantine/core';
+import { Button, Checkbox, Group, Stack, Text, TextInput } from '@mantine/core';
 import { IconKey, IconKeyOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { getRouteApi, Link } from '@tanstack/react-router';
+import { getRouteApi } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RecoverableKey } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { EmptyState } from '../../../components/empty-state.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
+import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -17,7 +19,7 @@ import { Caption } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { PrivateFileDialog } from '../private-file-dialog.tsx';
-import { shortName } from '../short-name.ts';
+import { formatValidity, shortName } from '../short-name.ts';
 
 const route = getRouteApi('/certificates/recovery');
 
@@ -35,28 +37,22 @@ export function RecoveryPage() {
     <>
       <PageHeader
         title={t('recovery.title')}
-        lead={
-          <Anchor renderRoot={(props) => <Link to="/certificates" {...props} />}>
-            ← {t('certificate.back')}
-          </Anchor>
-        }
+        lead={<TextLink to="/certificates">← {t('certificate.back')}</TextLink>}
       />
       <Text>{t('recovery.lead')}</Text>
-      <form onSubmit={find}>
-        <Group align="flex-end">
-          <TextInput
-            flex={1}
-            miw={220}
-            maw={420}
-            type="email"
-            label={t('recovery.whose')}
-            placeholder="anna@example.org"
-            {...form.field('typed')}
-            required
-          />
-          <Button type="submit">{t('recovery.find')}</Button>
-        </Group>
-      </form>
+      <InlineForm onSubmit={find} gap="md">
+        <TextInput
+          flex={1}
+          miw={220}
+          maw={420}
+          type="email"
+          label={t('recovery.whose')}
+          placeholder="anna@example.org"
+          {...form.field('typed')}
+          required
+        />
+        <Button type="submit">{t('recovery.find')}</Button>
+      </InlineForm>
       {address !== undefined && <KeysOf key={address} address={address} />}
     </>
   );
@@ -134,9 +130,9 @@ interface KeyItemProps {
 }
 
 function KeyItem({ row, chosen, onChoose }: KeyItemProps) {
-  const { t, i18n } = useTranslation();
-  const [technology = '', fingerprint = ''] = row.id.split('/');
-  const from = formatDate(row.fromMs, i18n.language);
+  const { t } = useTranslation();
+  const [technology] = row.id.split('/');
+  const from = formatDate(row.fromMs);
   const notes = [
     row.reach === 'domain' ? t('recovery.ofDomain') : row.reach === 'address' ? t('recovery.assigned') : '',
     row.alsoFor.length > 0 ? t('recovery.alsoFor', { addresses: row.alsoFor.join(', ') }) : '',
@@ -151,27 +147,13 @@ function KeyItem({ row, chosen, onChoose }: KeyItemProps) {
       />
       <div style={{ minWidth: 0, flex: 1 }}>
         <Group justify="space-between" gap={4}>
-          <Anchor
-            size="sm"
-            fw={600}
-            className="sg-long"
-            renderRoot={(props) => (
-              <Link
-                to="/certificates/$technology/$fingerprint"
-                params={{ technology, fingerprint }}
-                {...props}
-              />
-            )}
-          >
+          <TextLink size="sm" fw={600} className="sg-long" {...certificateLink(row.id)}>
             {shortName(row.name)}
-          </Anchor>
+          </TextLink>
           <StatusBadge tone={TONES[row.state]}>{t(`recovery.state.${row.state}`)}</StatusBadge>
         </Group>
         <Caption>
-          {t(`technology.${technology}`)} ·{' '}
-          {row.untilMs === null
-            ? t('import.validFrom', { from })
-            : t('import.valid', { from, until: formatDate(row.untilMs, i18n.language) })}
+          {t(`technology.${technology}`)} · {formatValidity(row.fromMs, row.untilMs, t)}
         </Caption>
         {notes
           .filter((note) => note !== '')

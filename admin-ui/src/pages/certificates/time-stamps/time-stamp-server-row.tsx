@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
+import { RowButton, runs } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText, RowTitle } from '../../../components/text.tsx';
 import { formatDate, formatDateTime } from '../../../components/time.tsx';
@@ -17,16 +17,14 @@ interface LineProps {
 }
 
 export function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const { url, user, policy, trusted } = server;
   const trial = useAction(() => api.timeStamps.try.mutate({ url }));
   const facts = [
     ...(user === null ? [] : [t('timeStamps.signsIn', { user })]),
     ...(policy === null ? [] : [t('timeStamps.byPolicy', { policy })]),
-    ...trusted.map(({ name, notAfterMs }) =>
-      t('timeStamps.trusts', { name, day: formatDate(notAfterMs, i18n.language) }),
-    ),
+    ...trusted.map(({ name, notAfterMs }) => t('timeStamps.trusts', { name, day: formatDate(notAfterMs) })),
   ];
   return (
     <div className="sg-row">
@@ -37,9 +35,7 @@ export function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
         ))}
       </Stack>
       <Group gap="xs" mt="sm">
-        <RowButton loading={trial.isPending} onClick={() => trial.mutate()}>
-          {t('timeStamps.try')}
-        </RowButton>
+        <RowButton {...runs(trial)}>{t('timeStamps.try')}</RowButton>
         {can('timeStamps.set') && (
           <>
             <RowButton onClick={onEdit}>{t('timeStamps.edit')}</RowButton>
@@ -52,7 +48,7 @@ export function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
           <Notice tone={trial.data.ok ? 'good' : 'bad'}>
             {trial.data.ok
               ? t('timeStamps.works', {
-                  at: formatDateTime(trial.data.atMs, i18n.language),
+                  at: formatDateTime(trial.data.atMs),
                   authority: trial.data.authority,
                 })
               : t('timeStamps.fails', { why: trial.data.why })}

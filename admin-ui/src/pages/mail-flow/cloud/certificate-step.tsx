@@ -1,25 +1,22 @@
 /** The certificate by which Exchange Online knows the gateway as this customer's. */
 import { Button, FileButton, Group } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { invalidate } from '../../../api/query-client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { LongText } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
 
 export function CertificateStep({ number, server: { name, certificate } }: StepProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
-  const set = useMutation({
-    async mutationFn(file: File) {
-      await api.cloud.setCertificate.mutate({ name, pem: await file.text() });
-      await invalidate(CLOUD_KEY);
-    },
-  });
+  const set = useAction(
+    async (file: File) => api.cloud.setCertificate.mutate({ name, pem: await file.text() }),
+    { invalidates: [CLOUD_KEY] },
+  );
   return (
     <CloudStep
       number={number}
@@ -31,7 +28,7 @@ export function CertificateStep({ number, server: { name, certificate } }: StepP
         <LongText>
           {t('cloud.certificate.is', {
             names: certificate.names.join(', '),
-            day: formatDate(certificate.notAfterMs, i18n.language),
+            day: formatDate(certificate.notAfterMs),
           })}
         </LongText>
       )}

@@ -1,6 +1,6 @@
 /** The mail servers in clouds that are connected with the gateway, and how far each of them is. */
 
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { IconCloud } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { Link, useNavigate } from '@tanstack/react-router';
@@ -16,7 +16,7 @@ import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { Hint, ItemTitle } from '../../../components/text.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
@@ -70,9 +70,7 @@ function CloudItem({ server: { name, settings, returns } }: { server: CloudServe
     <Link to="/mail-flow/cloud/$name" params={{ name }} className="sg-row-link">
       <Group justify="space-between" gap="xs">
         <div style={{ minWidth: 0 }}>
-          <Text fw={600} className="sg-long">
-            {name}
-          </Text>
+          <ItemTitle>{name}</ItemTitle>
           <Hint long>
             {t(`cloud.kind.${settings.kind}`)} · {settings.domains.join(', ')}
           </Hint>

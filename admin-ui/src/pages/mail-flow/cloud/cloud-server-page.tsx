@@ -1,13 +1,14 @@
 /** Connects one mail server in a cloud with the gateway, step by step, each with a test. All mail takes the new way only at the end. */
-import { Anchor, Stack } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { getRouteApi, Link, Navigate } from '@tanstack/react-router';
+import { getRouteApi, Navigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { TextLink } from '../../../components/links.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BounceStep } from './bounce-step.tsx';
@@ -36,11 +37,7 @@ export function CloudServerPage() {
     <>
       <PageHeader
         title={name}
-        lead={
-          <Anchor renderRoot={(props) => <Link to="/mail-flow/cloud" {...props} />}>
-            ← {t('cloud.title')}
-          </Anchor>
-        }
+        lead={<TextLink to="/mail-flow/cloud">← {t('cloud.title')}</TextLink>}
         actions={
           server &&
           can('cloud.change') && (

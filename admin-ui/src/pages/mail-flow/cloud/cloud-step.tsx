@@ -1,10 +1,9 @@
 /** A step of the guide: its number, what it is for, whether it is done, and what to do. */
-import { Stack } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { CloudGuide, CloudServerRow } from '../../../api/types.ts';
 import { StatusBadge } from '../../../components/mark.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
 import { LongText } from '../../../components/text.tsx';
 
 /** What every step is given. */
@@ -29,11 +28,9 @@ export function CloudStep({ number, title, text, done, children }: CloudStepProp
     <StatusBadge tone={done ? 'good' : 'none'}>{t(done ? 'cloud.done' : 'cloud.toDo')}</StatusBadge>
   );
   return (
-    <Surface title={`${number}. ${title}`} aside={mark}>
-      <Stack gap="sm" align="flex-start">
-        <LongText>{text}</LongText>
-        {children}
-      </Stack>
-    </Surface>
+    <Card title={`${number}. ${title}`} aside={mark} align="flex-start">
+      <LongText>{text}</LongText>
+      {children}
+    </Card>
   );
 }

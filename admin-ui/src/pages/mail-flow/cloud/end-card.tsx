@@ -1,12 +1,13 @@
 /** Takes everything away again: first in the cloud, then here. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import type { StepProps } from './cloud-step.tsx';
 import { Commands, ScriptButton } from './script-button.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
@@ -20,17 +21,15 @@ export function DisconnectCard({ server: { name, settings }, guide }: Omit<StepP
   const file = `.\\sealgate-${name}-undo.ps1`;
   if (!can('cloud.remove')) return null;
   return (
-    <Surface title={t('cloud.end.title')}>
-      <Stack gap="sm" align="flex-start">
-        <Text size="sm">{t(`cloud.end.${settings.kind}`)}</Text>
-        {isExchange && <Commands lines={[file, `${file} -Finish`]} />}
-        <Group gap="sm">
-          {isExchange && <ScriptButton name={name} what="undo" disabled={guide.certificateName === null} />}
-          <Button color="red.9" onClick={() => setRemoving(true)}>
-            {t('cloud.end.remove')}
-          </Button>
-        </Group>
-      </Stack>
+    <Card title={t('cloud.end.title')} align="flex-start">
+      <BodyText>{t(`cloud.end.${settings.kind}`)}</BodyText>
+      {isExchange && <Commands lines={[file, `${file} -Finish`]} />}
+      <Group gap="sm">
+        {isExchange && <ScriptButton name={name} what="undo" disabled={guide.certificateName === null} />}
+        <Button color="red.9" onClick={() => setRemoving(true)}>
+          {t('cloud.end.remove')}
+        </Button>
+      </Group>
       <ReasonDialog
         opened={removing}
         title={t('cloud.end.remove')}
@@ -41,6 +40,6 @@ export function DisconnectCard({ server: { name, settings }, guide }: Omit<StepP
         invalidates={[CLOUD_KEY]}
         onDone={() => void navigate({ to: '/mail-flow/cloud' })}
       />
-    </Surface>
+    </Card>
   );
 }

@@ -1,8 +1,9 @@
 /** Sets up Exchange Online by a script; with a text for Microsoft Support, who may have to enable a connector. */
-import { Accordion, Stack, Text } from '@mantine/core';
+import { Accordion, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { useCan } from '../../../auth/use-session.ts';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { Commands, ScriptButton } from './script-button.tsx';
 
@@ -21,7 +22,7 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
       {can('cloudGuide.script') && (
         <ScriptButton name={name} what="connect" disabled={certificateName === null} />
       )}
-      <Text size="sm">{t('cloud.exchange.run')}</Text>
+      <BodyText>{t('cloud.exchange.run')}</BodyText>
       <Commands
         lines={[
           'Set-ExecutionPolicy -Scope Process RemoteSigned',
@@ -37,7 +38,7 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
             <Accordion.Control>{t('cloud.exchange.disabled')}</Accordion.Control>
             <Accordion.Panel>
               <Stack gap="sm" align="flex-start">
-                <Text size="sm">{t('cloud.exchange.support')}</Text>
+                <BodyText>{t('cloud.exchange.support')}</BodyText>
                 <pre className="sg-source sg-mail-source">{supportRequest}</pre>
                 <CopyTextButton text={supportRequest} />
               </Stack>

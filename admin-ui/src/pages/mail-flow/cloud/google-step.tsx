@@ -3,8 +3,9 @@ import { Button, Code, CopyButton, DataList, Group, Stack, Text, Title, Unstyled
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { runs } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { BodyText, Fact, Hint } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 
@@ -17,9 +18,7 @@ export function GoogleStep({ number, server: { name } }: StepProps) {
   return (
     <CloudStep number={number} title={t('cloud.google.title')} text={t('cloud.google.text')} done={null}>
       {can('cloudGuide.googleSteps') && !steps.data && (
-        <Button loading={steps.isPending} onClick={() => steps.mutate()}>
-          {t('cloud.google.show')}
-        </Button>
+        <Button {...runs(steps)}>{t('cloud.google.show')}</Button>
       )}
       <ErrorNotice error={steps.error} />
       {steps.data?.map((step) => (
@@ -36,16 +35,13 @@ function Settings({ step: { id, place, fields } }: { step: GoogleSettings }) {
       <Title order={3} size="h4" mt="sm">
         {t(`cloud.google.${id}.title`)}
       </Title>
-      <Text size="sm">{t(`cloud.google.${id}.text`)}</Text>
+      <BodyText>{t(`cloud.google.${id}.text`)}</BodyText>
       <Hint long>{place}</Hint>
       <DataList labelWidth={230}>
         {fields.map(({ label, value, copies }) => (
-          <DataList.Item key={`${label} ${value}`}>
-            <DataList.ItemLabel>{label}</DataList.ItemLabel>
-            <DataList.ItemValue className="sg-long">
-              {copies ? <Copied value={value} /> : value}
-            </DataList.ItemValue>
-          </DataList.Item>
+          <Fact key={`${label} ${value}`} label={label}>
+            {copies ? <Copied value={value} /> : value}
+          </Fact>
         ))}
       </DataList>
     </Stack>

@@ -1,13 +1,14 @@
 /** Tries the way of mail with a real one: the operator sends it, and reads here what became of it. */
-import { Anchor, Code, Group, Text, TextInput } from '@mantine/core';
+import { Code, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TestFinding } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
+import { TextLink } from '../../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -54,19 +55,17 @@ function MailTestStep({ number, server, guide, test }: StepProps & { test: TestM
       <Text size="sm" component="div">
         {t('cloud.test.word')} <Code>{guide.testWord}</Code>
       </Text>
-      <form onSubmit={submit} style={{ width: '100%' }}>
-        <Group align="flex-end" gap="sm">
-          <TextInput
-            label={t(`cloud.test.${test}.address`)}
-            type="email"
-            required
-            flex="1 1 220px"
-            maw={420}
-            {...form.field('address')}
-          />
-          <SecondaryButton type="submit">{t('cloud.test.look')}</SecondaryButton>
-        </Group>
-      </form>
+      <InlineForm onSubmit={submit} w="100%">
+        <TextInput
+          label={t(`cloud.test.${test}.address`)}
+          type="email"
+          required
+          flex="1 1 220px"
+          maw={420}
+          {...form.field('address')}
+        />
+        <SecondaryButton type="submit">{t('cloud.test.look')}</SecondaryButton>
+      </InlineForm>
       {search && <Found name={server.name} test={test} {...search} isRecorded={'arrival' in server.passed} />}
     </CloudStep>
   );
@@ -118,12 +117,9 @@ function FindingNotice({ finding, test }: { finding: TestFinding; test: TestMail
         </LongText>
       )}
       {spoolId && (
-        <Anchor
-          size="sm"
-          renderRoot={(props) => <Link to="/mails/$spoolId" params={{ spoolId }} {...props} />}
-        >
+        <TextLink size="sm" to="/mails/$spoolId" params={{ spoolId }}>
           {t('cloud.found.mail')}
-        </Anchor>
+        </TextLink>
       )}
     </Notice>
   );

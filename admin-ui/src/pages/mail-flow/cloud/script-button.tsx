@@ -4,6 +4,7 @@ import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { runs } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 
@@ -28,8 +29,7 @@ export function ScriptButton({ name, what, disabled = false }: ScriptButtonProps
         variant={what === 'undo' ? 'default' : 'filled'}
         leftSection={<IconDownload size={16} aria-hidden />}
         disabled={disabled}
-        loading={download.isPending}
-        onClick={() => download.mutate()}
+        {...runs(download)}
       >
         {t(`cloud.script.${what}`)}
       </Button>

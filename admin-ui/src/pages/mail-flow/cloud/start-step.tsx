@@ -1,8 +1,7 @@
 /** All mail takes the new way: what to do in the cloud, and in DNS. */
-import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../../components/notice.tsx';
-import { LongText } from '../../../components/text.tsx';
+import { BodyText, LongText } from '../../../components/text.tsx';
 import { CloudStep, type StepProps } from './cloud-step.tsx';
 import { Commands } from './script-button.tsx';
 
@@ -15,10 +14,10 @@ export function StartStep({ number, server: { name, settings, returns }, guide }
       {isExchange ? (
         <>
           <Commands lines={[`.\\sealgate-${name}-connect.ps1 -SwitchOn`]} />
-          <Text size="sm">{t('cloud.start.exchange')}</Text>
+          <BodyText>{t('cloud.start.exchange')}</BodyText>
         </>
       ) : (
-        <Text size="sm">{t('cloud.start.google', { word: guide.testWord })}</Text>
+        <BodyText>{t('cloud.start.google', { word: guide.testWord })}</BodyText>
       )}
       {settings.setup.mx === 'gateway' && (
         <LongText>

@@ -1,5 +1,5 @@
 /** Changes the secret words between the gateway and the rules in the cloud, without a gap: both count until the old one is dropped. */
-import { Group, Stack, Text } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -10,7 +10,8 @@ import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { RevealedSecret } from '../../../components/shown-password.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { CLOUD_KEY } from './use-cloud.ts';
 
 type SecretUse = CloudServerRow['oldWords'][number];
@@ -34,32 +35,30 @@ export function SecretsCard({ server: { name, settings, oldWords } }: { server: 
     words.reset();
   };
   return (
-    <Surface title={t('cloud.words.title')}>
-      <Stack gap="sm">
-        <Text size="sm">{t('cloud.words.text')}</Text>
-        {USES[settings.kind].map((one) => (
-          <Group key={one} justify="space-between" gap="xs">
-            <Stack gap={4}>
-              <Text size="sm">{t(`cloud.words.${one}`)}</Text>
-              {words.data && <RevealedSecret password={words.data[one]} />}
-            </Stack>
-            <RowButton onClick={() => setUse(one)}>
-              {t(oldWords.includes(one) ? 'cloud.words.drop' : 'cloud.words.change')}
-            </RowButton>
-          </Group>
-        ))}
-        {can('cloud.words') && (
-          <Group>
-            <SecondaryButton
-              loading={words.isPending}
-              onClick={() => (words.data ? words.reset() : words.mutate())}
-            >
-              {t(words.data ? 'cloud.words.hide' : 'cloud.words.show')}
-            </SecondaryButton>
-          </Group>
-        )}
-        <ErrorNotice error={words.error} />
-      </Stack>
+    <Card title={t('cloud.words.title')}>
+      <BodyText>{t('cloud.words.text')}</BodyText>
+      {USES[settings.kind].map((one) => (
+        <Group key={one} justify="space-between" gap="xs">
+          <Stack gap={4}>
+            <BodyText>{t(`cloud.words.${one}`)}</BodyText>
+            {words.data && <RevealedSecret password={words.data[one]} />}
+          </Stack>
+          <RowButton onClick={() => setUse(one)}>
+            {t(oldWords.includes(one) ? 'cloud.words.drop' : 'cloud.words.change')}
+          </RowButton>
+        </Group>
+      ))}
+      {can('cloud.words') && (
+        <Group>
+          <SecondaryButton
+            loading={words.isPending}
+            onClick={() => (words.data ? words.reset() : words.mutate())}
+          >
+            {t(words.data ? 'cloud.words.hide' : 'cloud.words.show')}
+          </SecondaryButton>
+        </Group>
+      )}
+      <ErrorNotice error={words.error} />
       <ReasonDialog
         opened={use !== null}
         title={act}
@@ -69,6 +68,6 @@ export function SecretsCard({ server: { name, settings, oldWords } }: { server: 
         onConfirm={confirm}
         invalidates={[CLOUD_KEY]}
       />
-    </Surface>
+    </Card>
   );
 }

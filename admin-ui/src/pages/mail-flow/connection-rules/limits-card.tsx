@@ -9,6 +9,7 @@ import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
+import { formatNumber } from '../../../components/time.tsx';
 
 type Limit = ConnectionRulesState['limits'][number];
 type Change = Parameters<typeof api.door.setLimits.mutate>[0]['limits'];
@@ -21,12 +22,11 @@ const FOLLOWS = ['off', 'later', 'refuse'] as const;
 const SESSION_LOGS = ['none', 'sessions', 'commands'] as const;
 
 export function LimitsCard({ limits }: { limits: readonly Limit[] }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<Limit | null>(null);
-  const number = new Intl.NumberFormat(i18n.language);
   const shown = ({ name, value }: Limit): string => {
-    if (typeof value === 'number') return number.format(value / (UNITS[name] ?? 1));
+    if (typeof value === 'number') return formatNumber(value / (UNITS[name] ?? 1));
     if (typeof value === 'string') return t(`door.sessionLog.${value as (typeof SESSION_LOGS)[number]}`);
     const checks = CHECKS.filter((check) => value?.[check] && value[check] !== 'off');
     return checks.length === 0 ? '–' : checks.map((check) => t(`door.check.${check}`)).join('; ');

@@ -1,13 +1,12 @@
 /** What this gateway refused last, with the rule that did it. */
 
-import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Hint, LongText } from '../../../components/text.tsx';
+import { BodyText, Hint, LongText } from '../../../components/text.tsx';
 import { RelativeTime } from '../../../components/time.tsx';
 
 export function RejectionsCard() {
@@ -17,11 +16,7 @@ export function RejectionsCard() {
     <QueryResult query={query}>
       {(rows) => (
         <Surface title={t('door.refused')} flush>
-          {rows.length === 0 && (
-            <Text size="sm" p="md">
-              {t('door.nothingRefused')}
-            </Text>
-          )}
+          {rows.length === 0 && <BodyText p="md">{t('door.nothingRefused')}</BodyText>}
           <RowList
             name={t('door.refused')}
             rows={rows}

@@ -1,12 +1,12 @@
 /** The connection rules as text: checked first, with the mails of the last days that they would have refused; then set. */
-import { Checkbox, Group, Textarea } from '@mantine/core';
+import { Checkbox, Textarea } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ConnectionRulesState, RulesCheck } from '../../../api/types.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { ActionButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { Notice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
@@ -58,12 +58,7 @@ export function RulesDialog({ state, onClose }: DialogProps) {
         spellCheck={false}
         styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
       />
-      <Group>
-        <SecondaryButton loading={check.isPending} onClick={() => check.mutate()}>
-          {t('door.checkNow')}
-        </SecondaryButton>
-      </Group>
-      <ErrorNotice error={check.error} />
+      <ActionButton action={check}>{t('door.checkNow')}</ActionButton>
       {found && <Found found={found} />}
       {found && found.missed.length > 0 && <Checkbox label={t('door.anyway')} {...form.checkbox('anyway')} />}
     </ReasonDialog>

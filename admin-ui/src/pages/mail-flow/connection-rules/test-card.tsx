@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RulesTestResult } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { StackForm } from '../../../components/forms.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { LongText, RowTitle } from '../../../components/text.tsx';
@@ -24,36 +25,29 @@ export function TestCard({ listeners }: { listeners: readonly string[] }) {
   );
   return (
     <Surface title={t('door.try')}>
-      <form onSubmit={form.onSubmit(() => trial.mutate())}>
-        <Stack>
-          <SimpleGrid cols={{ base: 1, sm: 2 }}>
-            <TextInput
-              label={t('door.field.peer')}
-              placeholder="192.0.2.1"
-              {...form.field('peer')}
-              required
-            />
-            <NativeSelect
-              label={t('door.field.listener')}
-              {...form.field('listener')}
-              data={[{ value: '', label: t('door.each') }, ...listeners]}
-            />
-            <TextInput label={t('door.field.sender')} {...form.field('sender')} />
-            <TextInput label={t('door.field.recipient')} {...form.field('recipient')} />
-          </SimpleGrid>
-          <Group>
-            <SecondaryButton type="submit" loading={trial.isPending} disabled={peer.trim() === ''}>
-              {t('door.tryNow')}
-            </SecondaryButton>
-          </Group>
-          <ErrorNotice error={trial.error} />
-          <div role="status">
-            {trial.data?.map((answer) => (
-              <TestResult key={answer.listener} answer={answer} />
-            ))}
-          </div>
-        </Stack>
-      </form>
+      <StackForm onSubmit={form.onSubmit(() => trial.mutate())}>
+        <SimpleGrid cols={{ base: 1, sm: 2 }}>
+          <TextInput label={t('door.field.peer')} placeholder="192.0.2.1" {...form.field('peer')} required />
+          <NativeSelect
+            label={t('door.field.listener')}
+            {...form.field('listener')}
+            data={[{ value: '', label: t('door.each') }, ...listeners]}
+          />
+          <TextInput label={t('door.field.sender')} {...form.field('sender')} />
+          <TextInput label={t('door.field.recipient')} {...form.field('recipient')} />
+        </SimpleGrid>
+        <Group>
+          <SecondaryButton type="submit" loading={trial.isPending} disabled={peer.trim() === ''}>
+            {t('door.tryNow')}
+          </SecondaryButton>
+        </Group>
+        <ErrorNotice error={trial.error} />
+        <div role="status">
+          {trial.data?.map((answer) => (
+            <TestResult key={answer.listener} answer={answer} />
+          ))}
+        </div>
+      </StackForm>
     </Surface>
   );
 }

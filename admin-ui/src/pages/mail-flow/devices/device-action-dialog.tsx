@@ -1,5 +1,5 @@
 /** What is done about one device: a new password, which is shown once, a certificate, on and off, and its end. */
-import { Button, Group, NativeSelect, NumberInput, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { Button, Group, NativeSelect, NumberInput, Stack, Textarea, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -8,6 +8,7 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { RevealedSecret } from '../../../components/shown-password.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { describeCertificate } from './certificate-text.ts';
 
@@ -68,7 +69,7 @@ export function DeviceActionDialog({ act, device, onClose }: ActProps) {
     return (
       <Dialog opened onClose={onClose} title={t('devices.passwordTitle', { name })}>
         <Stack>
-          <Text size="sm">{t('devices.passwordText', { name })}</Text>
+          <BodyText>{t('devices.passwordText', { name })}</BodyText>
           <RevealedSecret password={password} />
           <Group justify="flex-end">
             <Button onClick={onClose}>{t('close')}</Button>

@@ -17,14 +17,14 @@ interface LineProps {
 }
 
 export function DeviceItem({ device, onEdit, onAction }: LineProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const { name, settings, isOn, passwords, certificates, last } = device;
   const proofs = [
     ...passwords.map(({ untilMs }) =>
       untilMs === null
         ? t('devices.proof.password')
-        : t('devices.proof.oldPassword', { until: formatDateTime(untilMs, i18n.language) }),
+        : t('devices.proof.oldPassword', { until: formatDateTime(untilMs) }),
     ),
     ...certificates.map((one) => describeCertificate(one, t)),
     ...(settings.byAddress ? [t('devices.proof.address', { peers: settings.peers.join(', ') })] : []),
@@ -34,9 +34,7 @@ export function DeviceItem({ device, onEdit, onAction }: LineProps) {
       ? [t('devices.from', { peers: settings.peers.join(', ') })]
       : []),
     ...(settings.mailsPerHour === null ? [] : [t('devices.perHour', { count: settings.mailsPerHour })]),
-    ...(settings.endsAtMs === null
-      ? []
-      : [t('devices.ends', { day: formatDate(settings.endsAtMs, i18n.language) })]),
+    ...(settings.endsAtMs === null ? [] : [t('devices.ends', { day: formatDate(settings.endsAtMs) })]),
     ...(settings.note === '' ? [] : [settings.note]),
   ];
   const acts: DeviceAction[] = [

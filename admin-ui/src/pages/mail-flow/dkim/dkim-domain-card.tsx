@@ -1,10 +1,11 @@
 /** The DKIM keys of one mail domain: which of them sign, and the DNS records that others check them by. */
-import { Button, Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
+import { RowButton, SubtleButton } from '../../../components/buttons.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { DkimKeysItem, type DkimStep } from './dkim-keys-row.tsx';
 
 interface CardProps {
@@ -20,9 +21,9 @@ export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
   return (
     <Surface title={domain} flush>
       {keys.length === 0 && (
-        <Text size="sm" px="md" pb="xs">
+        <BodyText px="md" pb="xs">
           {t('dkim.unsigned')}
-        </Text>
+        </BodyText>
       )}
       {keys.toReversed().map((one) => (
         <DkimKeysItem key={one.name} keys={one} domain={domain} onStep={onStep} />
@@ -35,9 +36,9 @@ export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
             </RowButton>
           )}
           {signs && (
-            <Button size="compact-sm" variant="subtle" onClick={() => onStep({ does: 'stop', domain })}>
+            <SubtleButton onClick={() => onStep({ does: 'stop', domain })}>
               {t('dkim.stop.action')}
-            </Button>
+            </SubtleButton>
           )}
         </Group>
       )}

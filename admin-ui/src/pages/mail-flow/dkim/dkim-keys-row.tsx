@@ -1,14 +1,14 @@
 /** A pair of DKIM keys: what it does, its records for DNS, and whether they are there. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
+import { RowButton, runs, SubtleButton } from '../../../components/buttons.tsx';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
 import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { Hint, RowTitle } from '../../../components/text.tsx';
+import { Hint, MonoText, RowTitle } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
@@ -34,7 +34,7 @@ interface LineProps {
 }
 
 export function DkimKeysItem({ keys, domain, onStep }: LineProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const { name, status, records, recordsUntilMs } = keys;
   const dnsCheck = useAction(() => api.dkim.look.mutate({ domain, name }));
@@ -50,17 +50,13 @@ export function DkimKeysItem({ keys, domain, onStep }: LineProps) {
       <Hint>
         {recordsUntilMs === null
           ? t(`dkim.records.${status}`)
-          : t('dkim.records.former', { day: formatDate(recordsUntilMs, i18n.language) })}
+          : t('dkim.records.former', { day: formatDate(recordsUntilMs) })}
       </Hint>
       <Stack gap="sm" mt="sm">
         {records.map((record) => (
           <div key={record.name}>
-            <Text size="xs" fw={600} ff="monospace" className="sg-long">
-              {record.name} TXT
-            </Text>
-            <Text size="xs" ff="monospace" className="sg-long">
-              {record.text}
-            </Text>
+            <MonoText fw={600}>{record.name} TXT</MonoText>
+            <MonoText>{record.text}</MonoText>
             <Group gap="sm" mt={4}>
               <CopyTextButton text={record.text} />
               {found(record.name) && (
@@ -73,25 +69,17 @@ export function DkimKeysItem({ keys, domain, onStep }: LineProps) {
         ))}
       </Stack>
       <Group gap="xs" mt="sm">
-        {status !== 'revoked' && (
-          <RowButton loading={dnsCheck.isPending} onClick={() => dnsCheck.mutate()}>
-            {t('dkim.look')}
-          </RowButton>
-        )}
+        {status !== 'revoked' && <RowButton {...runs(dnsCheck)}>{t('dkim.look')}</RowButton>}
         {can('dkim.use') && (status === 'new' || status === 'former') && (
           <Button size="compact-sm" variant={status === 'new' ? 'filled' : 'default'} onClick={step('use')}>
             {t('dkim.use.action')}
           </Button>
         )}
         {can('dkim.use') && isMissing && status === 'new' && (
-          <Button size="compact-sm" variant="subtle" onClick={step('useUnchecked')}>
-            {t('dkim.useUnchecked.action')}
-          </Button>
+          <SubtleButton onClick={step('useUnchecked')}>{t('dkim.useUnchecked.action')}</SubtleButton>
         )}
         {can('dkim.revoke') && status !== 'revoked' && (
-          <Button size="compact-sm" variant="subtle" onClick={step('revoke')}>
-            {t('dkim.revoke.action')}
-          </Button>
+          <SubtleButton onClick={step('revoke')}>{t('dkim.revoke.action')}</SubtleButton>
         )}
       </Group>
       <ErrorNotice error={dnsCheck.error} />

@@ -1,12 +1,14 @@
 /** Which mail from outside is checked for the own mail server, and which mail domain seals the results. */
-import { Button, Checkbox, Group, NativeSelect, Stack, Text } from '@mantine/core';
+import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
+import { useForm } from '../../../components/use-form.ts';
 
 interface CardProps {
   readonly state: DkimState;
@@ -16,53 +18,50 @@ export function MailChecksCard({ state }: CardProps) {
   const { t } = useTranslation();
   const canEdit = useCan()('dkim.chooseChecks');
   const [confirming, setConfirming] = useState(false);
-  const [chosen, setChosen] = useState(state.checks);
+  const form = useForm(state.checks);
+  const chosen = form.values;
   const { listeners, seals, sealer } = chosen;
   const checked = listeners === 'all' ? state.listeners : listeners;
   const choose = (names: string[]): void =>
-    setChosen({ ...chosen, listeners: state.listeners.every((one) => names.includes(one)) ? 'all' : names });
+    form.setValues({ listeners: state.listeners.every((one) => names.includes(one)) ? 'all' : names });
   const signing = state.domains.filter(({ keys }) => keys.some(({ status }) => status === 'signing'));
   return (
-    <Surface title={t('dkim.checks.title')}>
-      <Stack gap="md">
-        <Text size="sm">{t('dkim.checks.text', { name: state.resultsName })}</Text>
-        <Checkbox.Group label={t('dkim.checks.listeners')} value={[...checked]} onChange={choose}>
-          <Stack gap="xs" mt="xs">
-            {state.listeners.map((name) => (
-              <Checkbox key={name} value={name} label={name} disabled={!canEdit} />
-            ))}
-          </Stack>
-        </Checkbox.Group>
-        <Checkbox
-          label={t('dkim.checks.seals')}
-          description={t('dkim.checks.sealsHelp')}
-          checked={seals}
+    <Card title={t('dkim.checks.title')} gap="md">
+      <BodyText>{t('dkim.checks.text', { name: state.resultsName })}</BodyText>
+      <Checkbox.Group label={t('dkim.checks.listeners')} value={[...checked]} onChange={choose}>
+        <Stack gap="xs" mt="xs">
+          {state.listeners.map((name) => (
+            <Checkbox key={name} value={name} label={name} disabled={!canEdit} />
+          ))}
+        </Stack>
+      </Checkbox.Group>
+      <Checkbox
+        label={t('dkim.checks.seals')}
+        description={t('dkim.checks.sealsHelp')}
+        {...form.checkbox('seals')}
+        disabled={!canEdit}
+      />
+      {seals && (
+        <NativeSelect
+          label={t('dkim.checks.sealer')}
+          {...form.parsed('sealer', (domain) => domain || null)}
           disabled={!canEdit}
-          onChange={(event) => setChosen({ ...chosen, seals: event.currentTarget.checked })}
+          data={[
+            { value: '', label: t('dkim.checks.recipient') },
+            ...new Set([...signing.map(({ domain }) => domain), ...(sealer === null ? [] : [sealer])]),
+          ]}
         />
-        {seals && (
-          <NativeSelect
-            label={t('dkim.checks.sealer')}
-            value={sealer ?? ''}
-            disabled={!canEdit}
-            onChange={(event) => setChosen({ ...chosen, sealer: event.currentTarget.value || null })}
-            data={[
-              { value: '', label: t('dkim.checks.recipient') },
-              ...new Set([...signing.map(({ domain }) => domain), ...(sealer === null ? [] : [sealer])]),
-            ]}
-          />
-        )}
-        {canEdit && (
-          <Group>
-            <Button
-              onClick={() => setConfirming(true)}
-              disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}
-            >
-              {t('dkim.checks.save')}
-            </Button>
-          </Group>
-        )}
-      </Stack>
+      )}
+      {canEdit && (
+        <Group>
+          <Button
+            onClick={() => setConfirming(true)}
+            disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}
+          >
+            {t('dkim.checks.save')}
+          </Button>
+        </Group>
+      )}
       <ReasonDialog
         opened={confirming}
         title={t('dkim.checks.title')}
@@ -78,6 +77,6 @@ export function MailChecksCard({ state }: CardProps) {
         }
         invalidates={[['dkim']]}
       />
-    </Surface>
+    </Card>
   );
 }

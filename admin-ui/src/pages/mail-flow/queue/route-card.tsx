@@ -1,11 +1,12 @@
 /** Which way mail for an address takes, by the mailer table of the gateway that serves this page. */
-import { Group, Stack, TextInput } from '@mantine/core';
+import { TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RouteExplained } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
@@ -16,20 +17,16 @@ export function RouteCard() {
   const { address } = form.values;
   const lookup = useAction(() => api.queue.explainRoute.query({ address: address.trim() }));
   return (
-    <Surface title={t('route.title')}>
-      <Stack gap="sm">
-        <form onSubmit={form.onSubmit(() => lookup.mutate())}>
-          <Group align="end" gap="sm">
-            <TextInput label={t('route.address')} placeholder="jo@example.org" {...form.field('address')} />
-            <SecondaryButton type="submit" disabled={!address.includes('@')} loading={lookup.isPending}>
-              {t('route.ask')}
-            </SecondaryButton>
-          </Group>
-        </form>
-        <ErrorNotice error={lookup.error} />
-        {lookup.data && <RouteResult route={lookup.data} />}
-      </Stack>
-    </Surface>
+    <Card title={t('route.title')}>
+      <InlineForm onSubmit={form.onSubmit(() => lookup.mutate())}>
+        <TextInput label={t('route.address')} placeholder="jo@example.org" {...form.field('address')} />
+        <SecondaryButton type="submit" disabled={!address.includes('@')} loading={lookup.isPending}>
+          {t('route.ask')}
+        </SecondaryButton>
+      </InlineForm>
+      <ErrorNotice error={lookup.error} />
+      {lookup.data && <RouteResult route={lookup.data} />}
+    </Card>
   );
 }
 

@@ -1,13 +1,14 @@
 /** A look at one domain: which servers take its mail, and what protects the way to each. */
-import { Group, Stack, Text, TextInput } from '@mantine/core';
+import { Stack, Text, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { HostTls, TlsCheck } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
 import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Caption, Hint, LongText } from '../../../components/text.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText, Caption, Hint, ItemTitle, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
@@ -29,26 +30,22 @@ export function CheckCard() {
     if (domain.trim() !== '') check.mutate();
   });
   return (
-    <Surface title={t('tlsOut.check')}>
-      <Stack gap="md">
-        <form onSubmit={submit}>
-          <Group align="flex-end" gap="sm">
-            <TextInput
-              flex="1 1 220px"
-              label={t('tlsOut.domain')}
-              description={t('tlsOut.checkText')}
-              placeholder="example.com"
-              {...form.field('domain')}
-            />
-            <SecondaryButton type="submit" loading={check.isPending}>
-              {t('tlsOut.checkNow')}
-            </SecondaryButton>
-          </Group>
-        </form>
-        <ErrorNotice error={check.error} />
-        <div aria-live="polite">{check.data && <CheckResult result={check.data} />}</div>
-      </Stack>
-    </Surface>
+    <Card title={t('tlsOut.check')} gap="md">
+      <InlineForm onSubmit={submit}>
+        <TextInput
+          flex="1 1 220px"
+          label={t('tlsOut.domain')}
+          description={t('tlsOut.checkText')}
+          placeholder="example.com"
+          {...form.field('domain')}
+        />
+        <SecondaryButton type="submit" loading={check.isPending}>
+          {t('tlsOut.checkNow')}
+        </SecondaryButton>
+      </InlineForm>
+      <ErrorNotice error={check.error} />
+      <div aria-live="polite">{check.data && <CheckResult result={check.data} />}</div>
+    </Card>
   );
 }
 
@@ -57,13 +54,11 @@ function CheckResult({ result }: { result: TlsCheck }) {
   const { domain, safety, problem, route, hosts, mtaSts, isSigned, reports } = result;
   return (
     <Stack gap="sm">
-      <Text fw={600} className="sg-long">
-        {domain}
-      </Text>
+      <ItemTitle>{domain}</ItemTitle>
       <StatusBadge tone={TONES[safety]} wraps>
         {t(`tlsOut.safety.${safety}`)}
       </StatusBadge>
-      {problem !== '' && <Text size="sm">{problem}</Text>}
+      {problem !== '' && <BodyText>{problem}</BodyText>}
       {route && (
         <LongText>
           {t('tlsOut.route', { server: `${route.host}:${route.port}`, level: route.level })}

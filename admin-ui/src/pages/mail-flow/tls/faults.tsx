@@ -2,15 +2,15 @@
 import { useTranslation } from 'react-i18next';
 import type { TlsResults } from '../../../api/types.ts';
 import { LongText } from '../../../components/text.tsx';
+import { formatNumber } from '../../../components/time.tsx';
 
 export function Faults({ faults }: Pick<TlsResults, 'faults'>) {
-  const { t, i18n } = useTranslation();
-  const number = new Intl.NumberFormat(i18n.language);
+  const { t } = useTranslation();
   return faults.map(({ type, host, code, sessions }) => (
     <LongText key={`${type} ${host} ${code}`}>
       {t(`tlsOut.fault.${type}`, { defaultValue: type })}
       {host !== '' && ` · ${host}`}
-      {` · ${number.format(sessions)}×`}
+      {` · ${formatNumber(sessions)}×`}
     </LongText>
   ));
 }

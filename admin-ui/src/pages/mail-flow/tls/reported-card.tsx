@@ -1,6 +1,5 @@
 /** What other mail systems report on TLS with our own servers. */
 
-import { Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -8,26 +7,26 @@ import { StatusBadge } from '../../../components/mark.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
+import { formatNumber } from '../../../components/time.tsx';
 import { Faults } from './faults.tsx';
 
 const DAYS = 30;
 
 export function ReportedCard() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['tlsOut', 'reported'],
     queryFn: () => api.tlsOut.reported.query({ days: DAYS }),
   });
-  const number = new Intl.NumberFormat(i18n.language);
   return (
     <Surface title={t('tlsOut.reported')} flush>
       <QueryResult query={query}>
         {(ways) => (
           <>
-            <Text size="sm" px="md" pb="md">
+            <BodyText px="md" pb="md">
               {ways.length === 0 ? t('tlsOut.reportedNone') : t('tlsOut.reportedDays', { count: DAYS })}
-            </Text>
+            </BodyText>
             <RowList
               name={t('tlsOut.reported')}
               rows={ways}
@@ -41,7 +40,7 @@ export function ReportedCard() {
                 <div key={domain} className="sg-row">
                   <RowTitle long>{domain}</RowTitle>
                   <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>
-                    {t('tlsOut.counts', { good: number.format(succeeded), bad: number.format(failed) })}
+                    {t('tlsOut.counts', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
                   </StatusBadge>
                   <Faults faults={faults} />
                   <Caption long>

@@ -1,6 +1,5 @@
 /** TLS on the way to other domains: what protects mail to one of them, and how it went in the last days. */
 
-import { Text } from '@mantine/core';
 import { IconLock } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -12,7 +11,8 @@ import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
+import { formatNumber } from '../../../components/time.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { CheckCard } from './check-card.tsx';
 import { Faults } from './faults.tsx';
@@ -21,12 +21,11 @@ import { ReportedCard } from './reported-card.tsx';
 const DAYS = 7;
 
 export function TlsPage() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['tlsOut', 'statistics'],
     queryFn: () => api.tlsOut.statistics.query({ days: DAYS }),
   });
-  const number = new Intl.NumberFormat(i18n.language);
   return (
     <>
       <PageHeader title={t('tlsOut.title')} lead={t('tlsOut.lead')} />
@@ -41,9 +40,9 @@ export function TlsPage() {
               </EmptyState>
             ) : (
               <>
-                <Text size="sm" px="md" pb="xs">
-                  {t('tlsOut.sum', { good: number.format(succeeded), bad: number.format(failed) })}
-                </Text>
+                <BodyText px="md" pb="xs">
+                  {t('tlsOut.sum', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
+                </BodyText>
                 <RowList
                   name={t('tlsOut.title')}
                   rows={domains}
@@ -53,7 +52,7 @@ export function TlsPage() {
                     { label: t('list.succeeded'), value: (row) => row.succeeded },
                     { label: t('list.failed'), value: (row) => row.failed },
                   ]}
-                  line={(row) => <DomainRow key={row.domain} row={row} number={number} />}
+                  line={(row) => <DomainRow key={row.domain} row={row} />}
                 />
               </>
             )}
@@ -66,14 +65,14 @@ export function TlsPage() {
   );
 }
 
-function DomainRow({ row, number }: { row: TlsResults; number: Intl.NumberFormat }) {
+function DomainRow({ row }: { row: TlsResults }) {
   const { t } = useTranslation();
   const { domain, succeeded, failed, policies, faults } = row;
   return (
     <div className="sg-row">
       <RowTitle long>{domain}</RowTitle>
       <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>
-        {t('tlsOut.counts', { good: number.format(succeeded), bad: number.format(failed) })}
+        {t('tlsOut.counts', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
       </StatusBadge>
       <Caption>
         {policies.length === 0

@@ -1,10 +1,11 @@
 /** How each operator signs in; removing a lost factor, and linking an operator to a person of the identity provider. */
-import { Button, Group, NativeSelect, TextInput } from '@mantine/core';
+import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { SubtleButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { StatusBadge } from '../../../components/mark.tsx';
 import { RowList } from '../../../components/row-list.tsx';
@@ -36,14 +37,12 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
       .join(' · ');
   const button = (act: Act, account: Account) =>
     can(`signIn.${act}`) && (
-      <Button
-        variant="subtle"
-        size="compact-sm"
+      <SubtleButton
         aria-label={`${account.id}: ${t(`accounts.${act}`)}`}
         onClick={() => setOpen({ act, account })}
       >
         {t(`accounts.${act}`)}
-      </Button>
+      </SubtleButton>
     );
   return (
     <Surface title={t('accounts.title')} flush>

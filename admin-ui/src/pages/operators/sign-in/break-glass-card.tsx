@@ -1,5 +1,5 @@
 /** The account for emergencies: whether there is one, a new password for it, and its uses that nobody has acknowledged. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -12,11 +12,12 @@ import { StatusBadge } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { RevealedSecret } from '../../../components/shown-password.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import type { SignInState } from './sign-in-state.ts';
 
 export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state: SignInState }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const isItself = useSession().method === 'break-glass';
   const [act, setAct] = useState<'make' | 'renew' | 'acknowledge' | null>(null);
@@ -35,10 +36,10 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
   return (
     <Surface title={t('breakGlass.title')} aside={mark}>
       <Stack gap="sm">
-        <Text size="sm">{t('breakGlass.lead')}</Text>
+        <BodyText>{t('breakGlass.lead')}</BodyText>
         {uses.map(({ id, address, openedAtMs }) => (
           <Notice key={id} tone="bad">
-            {t('breakGlass.used', { address, time: formatDateTime(openedAtMs, i18n.language) })}
+            {t('breakGlass.used', { address, time: formatDateTime(openedAtMs) })}
           </Notice>
         ))}
         {can('signIn.makeBreakGlass') && !isItself && (

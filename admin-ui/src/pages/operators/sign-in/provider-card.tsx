@@ -1,5 +1,5 @@
 /** The company's identity provider: which one, and its settings. */
-import { Group, NativeSelect, PasswordInput, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { Group, NativeSelect, PasswordInput, Stack, Textarea, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -9,7 +9,7 @@ import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Caption } from '../../../components/text.tsx';
+import { BodyText, Caption } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { ROLES, rolesQuery } from '../own-roles.ts';
 import type { SignInState } from './sign-in-state.ts';
@@ -25,9 +25,9 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
   return (
     <Surface title={t('provider.title')}>
       <Stack gap="sm" className="sg-long">
-        <Text size="sm">
+        <BodyText>
           {provider ? `${provider.name} · ${provider.issuer} · ${provider.clientId}` : t('provider.lead')}
-        </Text>
+        </BodyText>
         {provider?.roles.map(({ value, role }) => (
           <Caption key={`${value} ${role}`}>
             {provider.rolesClaim} = {value}: {t(`role.${role}`, role)}

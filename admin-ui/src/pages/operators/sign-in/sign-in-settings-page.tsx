@@ -1,5 +1,5 @@
 /** How operators sign in: what is demanded, the identity provider, the account for emergencies, who has what, who is there. */
-import { Stack, Switch } from '@mantine/core';
+import { Switch } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -12,7 +12,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { PolicyForm } from '../../../components/policy-form.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card, Surface } from '../../../components/surface.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { OperatorTabs } from '../operator-tabs.tsx';
 import { AccountList } from './account-list.tsx';
@@ -46,32 +46,30 @@ function Policy({ policy }: Pick<SignInState, 'policy'>) {
   const { t } = useTranslation();
   const can = useCan();
   return (
-    <Surface title={t('signInSettings.policy')}>
-      <Stack>
-        {!policy.confirmDangerous && <Notice tone="calm">{t('signInSettings.offer')}</Notice>}
-        <PolicyForm
-          key={JSON.stringify(policy)}
-          policy={policy}
-          readOnly={!can('signIn.setPolicy')}
-          action={t('signInSettings.save')}
-          explanation={t('signInSettings.saveText')}
-          saved={t('signInSettings.saved')}
-          queryKey={[]}
-          onSave={(chosen, reason) => api.signIn.setPolicy.mutate({ ...chosen, reason })}
-        >
-          {(form) =>
-            (['secondFactor', 'confirmDangerous'] as const).map((name) => (
-              <Switch
-                key={name}
-                label={t(`signInSettings.${name}`)}
-                description={t(`signInSettings.${name}Help`)}
-                {...form.checkbox(name)}
-              />
-            ))
-          }
-        </PolicyForm>
-      </Stack>
-    </Surface>
+    <Card title={t('signInSettings.policy')} gap="md">
+      {!policy.confirmDangerous && <Notice tone="calm">{t('signInSettings.offer')}</Notice>}
+      <PolicyForm
+        key={JSON.stringify(policy)}
+        policy={policy}
+        readOnly={!can('signIn.setPolicy')}
+        action={t('signInSettings.save')}
+        explanation={t('signInSettings.saveText')}
+        saved={t('signInSettings.saved')}
+        queryKey={[]}
+        onSave={(chosen, reason) => api.signIn.setPolicy.mutate({ ...chosen, reason })}
+      >
+        {(form) =>
+          (['secondFactor', 'confirmDangerous'] as const).map((name) => (
+            <Switch
+              key={name}
+              label={t(`signInSettings.${name}`)}
+              description={t(`signInSettings.${name}Help`)}
+              {...form.checkbox(name)}
+            />
+          ))
+        }
+      </PolicyForm>
+    </Card>
   );
 }
 

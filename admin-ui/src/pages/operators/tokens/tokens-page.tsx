@@ -79,7 +79,7 @@ export function TokensPage() {
 }
 
 function TokenItem({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) => void) | null }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const isValid = row.state === 'valid';
   return (
     <Group className="sg-row" justify="space-between" gap="sm">
@@ -88,7 +88,7 @@ function TokenItem({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) =
         <Caption long>
           {t('tokens.line', {
             maker: makerOf(row),
-            day: formatDate(row.untilMs, i18n.language),
+            day: formatDate(row.untilMs),
             scope: row.scope.join(', '),
           })}
           {row.organisation !== null && ` · ${t('organisation.only', { name: row.organisation })}`}

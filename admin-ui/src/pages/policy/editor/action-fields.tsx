@@ -2,7 +2,14 @@
 import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '../../../api/types.ts';
-import { AddressesField, KeyKinds, LinkFilesFields, OptionSelect, VerifyFields } from './small-fields.tsx';
+import {
+  AddressesField,
+  KeyKinds,
+  LinkFilesFields,
+  OptionSelect,
+  VerifyFields,
+  withOptional,
+} from './small-fields.tsx';
 
 interface ActionFieldsProps {
   readonly action: Action;
@@ -86,20 +93,15 @@ export function ActionFields({ action, onChange }: ActionFieldsProps) {
     case 'deleteHeader':
       return text('name', action.name, (name) => onChange({ ...action, name }));
     case 'backToSender':
-      return text('text', action.text ?? '', (value) =>
-        onChange(value === '' ? { do: 'backToSender' } : { do: 'backToSender', text: value }),
-      );
+      return text('text', action.text ?? '', (value) => onChange(withOptional(action, 'text', value)));
     case 'hold':
-      return text('reason', action.reason ?? '', (value) =>
-        onChange(value === '' ? { do: 'hold' } : { do: 'hold', reason: value }),
-      );
+      return text('reason', action.reason ?? '', (value) => onChange(withOptional(action, 'reason', value)));
     default:
       return null;
   }
 }
 
 type SignAction = Extract<Action, { do: 'sign' }>;
-type TimeStampDemand = NonNullable<SignAction['timeStamp']>;
 
 function SignFields({ action, onChange }: { action: SignAction; onChange(action: Action): void }) {
   const { t } = useTranslation();
@@ -108,11 +110,9 @@ function SignFields({ action, onChange }: { action: SignAction; onChange(action:
       <NativeSelect
         aria-label={t('action.field.method')}
         value={action.method ?? ''}
-        onChange={(event) => {
-          const { method: _, ...others } = action;
-          const method = event.currentTarget.value;
-          onChange(method === '' ? others : { ...others, method: method as SignMethod });
-        }}
+        onChange={(event) =>
+          onChange(withOptional(action, 'method', event.currentTarget.value as SignMethod))
+        }
         data={[
           { value: '', label: t('action.asEncrypted') },
           { value: 'smime', label: t('technology.smime') },
@@ -126,32 +126,22 @@ function SignFields({ action, onChange }: { action: SignAction; onChange(action:
         value={action.form}
         onChange={(form) => onChange({ ...action, form })}
       />
-      <NativeSelect
-        aria-label={t('action.field.as')}
+      <OptionSelect
+        name="as"
+        texts="signAs"
+        unset="author"
+        options={['', 'domain', 'domain-if-needed']}
         value={action.as ?? ''}
-        onChange={(event) => {
-          const { as: _, ...others } = action;
-          const signer = event.currentTarget.value;
-          onChange(signer === '' ? others : { ...others, as: signer as NonNullable<SignAction['as']> });
-        }}
-        data={(['', 'domain', 'domain-if-needed'] as const).map((value) => ({
-          value,
-          label: t(`signAs.${value || 'author'}`),
-        }))}
+        onChange={(signer) => onChange(withOptional(action, 'as', signer))}
       />
       {action.method !== 'openpgp' && (
-        <NativeSelect
-          aria-label={t('action.field.timeStamp')}
+        <OptionSelect
+          name="timeStamp"
+          texts="timeStampDemand"
+          unset="none"
+          options={['', 'if-possible', 'required']}
           value={action.timeStamp ?? ''}
-          onChange={(event) => {
-            const { timeStamp: _, ...others } = action;
-            const timeStamp = event.currentTarget.value;
-            onChange(timeStamp === '' ? others : { ...others, timeStamp: timeStamp as TimeStampDemand });
-          }}
-          data={(['', 'if-possible', 'required'] as const).map((value) => ({
-            value,
-            label: t(`timeStampDemand.${value || 'none'}`),
-          }))}
+          onChange={(demand) => onChange(withOptional(action, 'timeStamp', demand))}
         />
       )}
     </Group>
@@ -184,17 +174,13 @@ function EncryptFields({ action, onChange }: { action: EncryptAction; onChange(a
         value={action.otherwise}
         onChange={(otherwise) => onChange({ ...action, otherwise })}
       />
-      <NativeSelect
-        aria-label={t('action.field.encryptTo')}
+      <OptionSelect
+        name="encryptTo"
+        texts="encryptTo"
+        unset="any"
+        options={['', 'client']}
         value={action.to ?? ''}
-        onChange={(event) => {
-          const { to: _, ...others } = action;
-          onChange(event.currentTarget.value === '' ? others : { ...others, to: 'client' });
-        }}
-        data={(['', 'client'] as const).map((word) => ({
-          value: word,
-          label: t(`encryptTo.${word || 'any'}`),
-        }))}
+        onChange={(to) => onChange(withOptional(action, 'to', to))}
       />
       <OptionSelect
         name="headers"

@@ -1,14 +1,16 @@
 /** Subject commands: the word that rules use, and what a sender writes for it. */
-import { ActionIcon, Group, Stack, TextInput } from '@mantine/core';
+import { Group, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '../../../api/types.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
+import { Card } from '../../../components/surface.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { CommandWords } from './command-words.tsx';
 import { OwnCommands, useOwnCommands } from './own-commands.tsx';
+import { withOptional } from './small-fields.tsx';
 
 type Commands = RuleSet['commands'];
 const WORD = /^[a-z][a-z0-9_]*$/; // The rule language's own rule for the word.
@@ -32,48 +34,38 @@ export function CommandsEditor({
     form.setValues({ word: '' });
   });
   return (
-    <Surface title={t('commands.title')}>
-      <Stack gap="sm">
-        <Hint>
-          {t('commands.text')} {t('commands.several')}
-        </Hint>
-        <OwnCommands commands={commands} onChange={onChange} />
-        {added.map(([name, written]) => (
-          <Group key={name} gap="sm">
-            <RowTitle w={140} truncate>
-              {name}
-            </RowTitle>
-            <CommandWords
-              label={t('commands.written', { name })}
-              words={written}
-              onChange={(words) => onChange({ ...commands, [name]: words })}
-            />
-            <ActionIcon
-              variant="subtle"
-              color="gray.7"
-              aria-label={t('commands.remove', { name })}
-              onClick={() => {
-                const { [name]: _, ...others } = commands;
-                onChange(others);
-              }}
-            >
-              <IconTrash size={17} />
-            </ActionIcon>
-          </Group>
-        ))}
-        <form onSubmit={add}>
-          <Group gap="sm" align="flex-end">
-            <TextInput
-              label={t('commands.word')}
-              placeholder="encrypt"
-              {...form.parsed('word', (text) => text.trim())}
-            />
-            <SecondaryButton type="submit" disabled={!valid}>
-              {t('add')}
-            </SecondaryButton>
-          </Group>
-        </form>
-      </Stack>
-    </Surface>
+    <Card title={t('commands.title')}>
+      <Hint>
+        {t('commands.text')} {t('commands.several')}
+      </Hint>
+      <OwnCommands commands={commands} onChange={onChange} />
+      {added.map(([name, written]) => (
+        <Group key={name} gap="sm">
+          <RowTitle w={140} truncate>
+            {name}
+          </RowTitle>
+          <CommandWords
+            label={t('commands.written', { name })}
+            words={written}
+            onChange={(words) => onChange({ ...commands, [name]: words })}
+          />
+          <IconButton
+            icon={IconTrash}
+            label={t('commands.remove', { name })}
+            onClick={() => onChange(withOptional(commands, name, ''))}
+          />
+        </Group>
+      ))}
+      <InlineForm onSubmit={add}>
+        <TextInput
+          label={t('commands.word')}
+          placeholder="encrypt"
+          {...form.parsed('word', (text) => text.trim())}
+        />
+        <SecondaryButton type="submit" disabled={!valid}>
+          {t('add')}
+        </SecondaryButton>
+      </InlineForm>
+    </Card>
   );
 }

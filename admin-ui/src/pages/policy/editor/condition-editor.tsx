@@ -1,8 +1,9 @@
 /** One condition under edit: its kind and what it asks; groups hold further ones. */
-import { ActionIcon, Button, Group, NativeSelect, Stack } from '@mantine/core';
+import { Group, NativeSelect, Stack } from '@mantine/core';
 import { IconPlus, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Condition } from '../../../api/types.ts';
+import { IconButton, SubtleButton } from '../../../components/buttons.tsx';
 import {
   type Group as ConditionGroup,
   type ConditionKind,
@@ -51,11 +52,7 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
       ]}
     />
   );
-  const remove = onRemove && (
-    <ActionIcon variant="subtle" color="gray.7" aria-label={t('condition.remove')} onClick={onRemove}>
-      <IconX size={17} />
-    </ActionIcon>
-  );
+  const remove = onRemove && <IconButton icon={IconX} label={t('condition.remove')} onClick={onRemove} />;
   if (isGroup(kind)) {
     return (
       <div className="sg-group">
@@ -116,14 +113,12 @@ function Members({ members, commands, onChange }: MembersProps) {
           onRemove={() => onChange(members.toSpliced(index, 1))}
         />
       ))}
-      <Button
-        variant="subtle"
-        size="compact-sm"
+      <SubtleButton
         leftSection={<IconPlus size={15} aria-hidden />}
         onClick={() => onChange([...members, FIRST])}
       >
         {t('condition.add')}
-      </Button>
+      </SubtleButton>
     </Stack>
   );
 }

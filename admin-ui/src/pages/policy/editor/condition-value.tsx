@@ -11,6 +11,7 @@ import {
   GroupValue,
 } from './directory-value.tsx';
 import { useListNames } from './rule-set-names.ts';
+import { withOptional } from './small-fields.tsx';
 import { type Time, TimeValue } from './time-value.tsx';
 
 interface ConditionValueProps {
@@ -128,7 +129,7 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
   }
 }
 
-interface Attachment {
+export interface Attachment {
   readonly any?: boolean;
   readonly name?: string;
   readonly type?: string;
@@ -180,10 +181,7 @@ function HeaderValue({ value, onChange }: { value: Header; onChange(value: Heade
         aria-label={t('condition.headerMatches')}
         placeholder={t('condition.headerMatches')}
         value={matches ?? ''}
-        onChange={(event) => {
-          const text = event.currentTarget.value;
-          onChange(text === '' ? { name } : { name, matches: text });
-        }}
+        onChange={(event) => onChange(withOptional(value, 'matches', event.currentTarget.value))}
       />
     </Group>
   );

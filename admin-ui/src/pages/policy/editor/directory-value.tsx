@@ -2,7 +2,7 @@
 import { Autocomplete, Group, NativeSelect, TagsInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
+import { directoryNamesQuery } from '../../../api/queries.ts';
 import { conditionText } from './condition-kinds.ts';
 import { useListNames } from './rule-set-names.ts';
 
@@ -27,8 +27,7 @@ interface ValueProps<Value> {
 
 const ANY = '*';
 
-const useNames = () =>
-  useQuery({ queryKey: ['directory', 'names'], queryFn: () => api.directory.names.query() }).data;
+const useNames = () => useQuery(directoryNamesQuery).data;
 
 export function GroupValue({ value, onChange }: ValueProps<GroupCondition>) {
   const { t } = useTranslation();

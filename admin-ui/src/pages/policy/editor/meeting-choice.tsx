@@ -1,8 +1,8 @@
 /** What is left of the rules' protection for meeting requests: one choice for all rules. */
-import { NativeSelect, Stack } from '@mantine/core';
+import { NativeSelect } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '../../../api/types.ts';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 
 type MeetingForm = NonNullable<RuleSet['meetingRequests']>;
@@ -16,16 +16,14 @@ interface MeetingChoiceProps {
 export function MeetingChoice({ form, onChange }: MeetingChoiceProps) {
   const { t } = useTranslation();
   return (
-    <Surface title={t('meetingRequests.title')}>
-      <Stack gap="sm">
-        <Hint>{t('meetingRequests.text')}</Hint>
-        <NativeSelect
-          label={t('meetingRequests.label')}
-          value={form}
-          onChange={(event) => onChange(event.currentTarget.value as MeetingForm)}
-          data={FORMS.map((value) => ({ value, label: t(`meetingRequests.${value}`) }))}
-        />
-      </Stack>
-    </Surface>
+    <Card title={t('meetingRequests.title')}>
+      <Hint>{t('meetingRequests.text')}</Hint>
+      <NativeSelect
+        label={t('meetingRequests.label')}
+        value={form}
+        onChange={(event) => onChange(event.currentTarget.value as MeetingForm)}
+        data={FORMS.map((value) => ({ value, label: t(`meetingRequests.${value}`) }))}
+      />
+    </Card>
   );
 }

@@ -1,9 +1,10 @@
 /** Offers the rule that lets meeting requests leave as they are, with the reason, while no rule asks for them. */
-import { Stack, Text } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Rule, RuleSet } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Notice } from '../../../components/notice.tsx';
+import { BodyText } from '../../../components/text.tsx';
 
 const exception = (name: string): Rule => ({
   name,
@@ -24,7 +25,7 @@ export function MeetingOffer({ book, onAdd }: { book: RuleSet; onAdd(rule: Rule)
   return (
     <Notice tone="calm" title={t('rules.meetings.title')}>
       <Stack gap="xs" align="flex-start">
-        <Text size="sm">{t('rules.meetings.text')}</Text>
+        <BodyText>{t('rules.meetings.text')}</BodyText>
         <SecondaryButton onClick={() => onAdd(exception(t('rules.meetings.name')))}>
           {t('rules.meetings.add')}
         </SecondaryButton>

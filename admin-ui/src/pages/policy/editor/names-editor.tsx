@@ -1,12 +1,14 @@
 /** Texts under names that conditions use, one in a line: lists, and days. */
-import { ActionIcon, Group, Stack, Text, Textarea, TextInput } from '@mantine/core';
+import { Group, Textarea, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { Hint, Problems } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
+import { withOptional } from './small-fields.tsx';
 
 type Named = Readonly<Record<string, readonly string[]>>;
 
@@ -32,49 +34,35 @@ export function NamesEditor({ texts, named, problems, onChange }: NamesEditorPro
     form.setValues({ name: '' });
   });
   return (
-    <Surface title={t(`${texts}.title`)}>
-      <Stack gap="sm">
-        <Hint>{t(`${texts}.text`)}</Hint>
-        {Object.entries(all).map(([one, entries]) => (
-          <Group key={one} gap="sm" align="flex-start" wrap="nowrap">
-            <Entries
-              label={one}
-              name={t(`${texts}.entries`, { name: one })}
-              entries={entries}
-              onChange={(changed) => onChange({ ...all, [one]: changed })}
-            />
-            <ActionIcon
-              variant="subtle"
-              color="gray.7"
-              aria-label={t(`${texts}.remove`, { name: one })}
-              onClick={() => {
-                const { [one]: _, ...others } = all;
-                onChange(others);
-              }}
-            >
-              <IconTrash size={17} />
-            </ActionIcon>
-          </Group>
-        ))}
-        {problems.map((problem) => (
-          <Text key={problem} size="sm" c="var(--mantine-color-error)" role="alert">
-            {problem}
-          </Text>
-        ))}
-        <form onSubmit={add}>
-          <Group gap="sm" align="flex-end">
-            <TextInput
-              label={t(`${texts}.name`)}
-              placeholder={t(`${texts}.placeholder`)}
-              {...form.parsed('name', (text) => text.trim())}
-            />
-            <SecondaryButton type="submit" disabled={!valid}>
-              {t('add')}
-            </SecondaryButton>
-          </Group>
-        </form>
-      </Stack>
-    </Surface>
+    <Card title={t(`${texts}.title`)}>
+      <Hint>{t(`${texts}.text`)}</Hint>
+      {Object.entries(all).map(([one, entries]) => (
+        <Group key={one} gap="sm" align="flex-start" wrap="nowrap">
+          <Entries
+            label={one}
+            name={t(`${texts}.entries`, { name: one })}
+            entries={entries}
+            onChange={(changed) => onChange({ ...all, [one]: changed })}
+          />
+          <IconButton
+            icon={IconTrash}
+            label={t(`${texts}.remove`, { name: one })}
+            onClick={() => onChange(withOptional(all, one, ''))}
+          />
+        </Group>
+      ))}
+      <Problems problems={problems} />
+      <InlineForm onSubmit={add}>
+        <TextInput
+          label={t(`${texts}.name`)}
+          placeholder={t(`${texts}.placeholder`)}
+          {...form.parsed('name', (text) => text.trim())}
+        />
+        <SecondaryButton type="submit" disabled={!valid}>
+          {t('add')}
+        </SecondaryButton>
+      </InlineForm>
+    </Card>
   );
 }
 

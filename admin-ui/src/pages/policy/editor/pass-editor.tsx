@@ -1,10 +1,12 @@
 /** One pass of a rule under edit: its actions in order, and where its copy goes. */
-import { ActionIcon, Button, Group, NativeSelect, Stack, TextInput } from '@mantine/core';
+import { Group, NativeSelect, Stack, TextInput } from '@mantine/core';
 import { IconPlus, IconTrash, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Action, Pass } from '../../../api/types.ts';
+import { IconButton, SubtleButton } from '../../../components/buttons.tsx';
 import { RowTitle } from '../../../components/text.tsx';
 import { ActionFields } from './action-fields.tsx';
+import { withOptional } from './small-fields.tsx';
 
 interface PassEditorProps {
   readonly pass: Pass;
@@ -41,11 +43,7 @@ export function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps)
     <fieldset className="sg-fieldset" aria-label={title}>
       <Group justify="space-between" mb={6}>
         <RowTitle>{title}</RowTitle>
-        {onRemove && (
-          <ActionIcon variant="subtle" color="gray.7" aria-label={t('rules.removePass')} onClick={onRemove}>
-            <IconTrash size={17} />
-          </ActionIcon>
-        )}
+        {onRemove && <IconButton icon={IconTrash} label={t('rules.removePass')} onClick={onRemove} />}
       </Group>
       <div className="sg-group">
         <Stack gap="xs" align="flex-start">
@@ -65,34 +63,25 @@ export function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps)
                 onChange={(changed) => withActions(pass.actions.with(index, changed))}
               />
               {pass.actions.length > 1 && (
-                <ActionIcon
-                  variant="subtle"
-                  color="gray.7"
-                  aria-label={t('action.remove')}
+                <IconButton
+                  icon={IconX}
+                  label={t('action.remove')}
                   onClick={() => withActions(pass.actions.toSpliced(index, 1))}
-                >
-                  <IconX size={17} />
-                </ActionIcon>
+                />
               )}
             </Group>
           ))}
-          <Button
-            variant="subtle"
-            size="compact-sm"
+          <SubtleButton
             leftSection={<IconPlus size={15} aria-hidden />}
             onClick={() => withActions([...pass.actions, ACTIONS.sign])}
           >
             {t('action.add')}
-          </Button>
+          </SubtleButton>
           <TextInput
             label={t('rules.deliverTo')}
             description={t('rules.deliverToHelp')}
             value={pass.deliverTo ?? ''}
-            onChange={(event) => {
-              const { deliverTo: _, ...others } = pass;
-              const address = event.currentTarget.value.trim();
-              onChange(address === '' ? others : { ...others, deliverTo: address });
-            }}
+            onChange={(event) => onChange(withOptional(pass, 'deliverTo', event.currentTarget.value.trim()))}
           />
         </Stack>
       </div>

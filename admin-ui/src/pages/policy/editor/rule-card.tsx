@@ -3,7 +3,7 @@ import { Group, List, Text } from '@mantine/core';
 import { type ReactNode, useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
-import { LongText } from '../../../components/text.tsx';
+import { BodyText, LongText, Problems } from '../../../components/text.tsx';
 import { useConditionKinds } from './condition-kinds.ts';
 import { conditionWords, passWords } from './rule-words.ts';
 
@@ -35,11 +35,11 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
         {rule.passes.map((pass, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: passes have no name but their place in the rule.
           <div key={index}>
-            <Text size="sm" mt={4}>
+            <BodyText mt={4}>
               <strong>
                 {rule.passes.length > 1 ? t('rules.pass', { number: index + 1 }) : t('rules.then')}
               </strong>
-            </Text>
+            </BodyText>
             <List size="sm" spacing={2}>
               {passWords(pass, t).map((words) => (
                 <List.Item key={words} className="sg-long">
@@ -49,11 +49,7 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
             </List>
           </div>
         ))}
-        {problems.map((problem) => (
-          <Text key={problem} size="sm" c="var(--mantine-color-error)" role="alert">
-            {problem}
-          </Text>
-        ))}
+        <Problems problems={problems} />
       </div>
     </li>
   );

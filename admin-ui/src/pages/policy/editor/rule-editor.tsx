@@ -1,9 +1,9 @@
 /** One rule under edit: its name, when it holds, and its passes. */
-import { Group, Stack, Text, TextInput } from '@mantine/core';
+import { Group, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
 import { AddButton, SecondaryButton } from '../../../components/buttons.tsx';
-import { RowTitle } from '../../../components/text.tsx';
+import { Problems, RowTitle } from '../../../components/text.tsx';
 import { ConditionEditor } from './condition-editor.tsx';
 import { PassEditor } from './pass-editor.tsx';
 
@@ -50,11 +50,7 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
           }
         />
       ))}
-      {problems.map((problem) => (
-        <Text key={problem} size="sm" c="var(--mantine-color-error)" role="alert">
-          {problem}
-        </Text>
-      ))}
+      <Problems problems={problems} />
       <Group justify="space-between">
         <AddButton
           variant="subtle"

@@ -96,6 +96,10 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
     },
     [onChange],
   );
+  const set =
+    <Key extends keyof RuleSet>(key: Key) =>
+    (value: RuleSet[Key]) =>
+      onChange((now) => ({ ...now, [key]: value }));
   const addAt = (index: number, text: string) => (
     <AddButton
       variant="default"
@@ -148,14 +152,11 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
           setOpen(null); // The places of the others have changed.
         }}
       />
-      <CommandsEditor
-        commands={book.commands}
-        onChange={(commands) => onChange((now) => ({ ...now, commands }))}
-      />
+      <CommandsEditor commands={book.commands} onChange={set('commands')} />
       <RuleSetSwitch
         texts="commandsMayUnprotect"
         isOn={book.commandsMayUnprotect ?? false}
-        onChange={(commandsMayUnprotect) => onChange((now) => ({ ...now, commandsMayUnprotect }))}
+        onChange={set('commandsMayUnprotect')}
       />
       <NamesEditor
         texts="lists"
@@ -169,28 +170,11 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
         problems={problemsOf('days', problems)}
         onChange={(days) => onChange((now) => withNames(now, 'days', days))}
       />
-      <RuleSetSwitch
-        texts="autocrypt"
-        isOn={book.autocrypt ?? true}
-        onChange={(autocrypt) => onChange((now) => ({ ...now, autocrypt }))}
-      />
-      <RuleSetSwitch
-        texts="detachKeys"
-        isOn={book.detachKeys ?? false}
-        onChange={(detachKeys) => onChange((now) => ({ ...now, detachKeys }))}
-      />
-      <MeetingChoice
-        form={book.meetingRequests ?? 'encrypted'}
-        onChange={(meetingRequests) => onChange((now) => ({ ...now, meetingRequests }))}
-      />
-      <WinmailChoice
-        chosen={book.unpackWinmail}
-        onChange={(unpackWinmail) => onChange((now) => ({ ...now, unpackWinmail }))}
-      />
-      <WeakCiphersEditor
-        ciphers={book.weakCiphers ?? []}
-        onChange={(weakCiphers) => onChange((now) => ({ ...now, weakCiphers }))}
-      />
+      <RuleSetSwitch texts="autocrypt" isOn={book.autocrypt ?? true} onChange={set('autocrypt')} />
+      <RuleSetSwitch texts="detachKeys" isOn={book.detachKeys ?? false} onChange={set('detachKeys')} />
+      <MeetingChoice form={book.meetingRequests ?? 'encrypted'} onChange={set('meetingRequests')} />
+      <WinmailChoice chosen={book.unpackWinmail} onChange={set('unpackWinmail')} />
+      <WeakCiphersEditor ciphers={book.weakCiphers ?? []} onChange={set('weakCiphers')} />
     </Stack>
   );
 }

@@ -1,7 +1,7 @@
 /** A switch that the rule book has for all mails, with what it does. */
-import { Stack, Switch } from '@mantine/core';
+import { Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 
 interface RuleSetSwitchProps {
@@ -13,15 +13,13 @@ interface RuleSetSwitchProps {
 export function RuleSetSwitch({ texts, isOn, onChange }: RuleSetSwitchProps) {
   const { t } = useTranslation();
   return (
-    <Surface title={t(`${texts}.title`)}>
-      <Stack gap="sm">
-        <Hint>{t(`${texts}.text`)}</Hint>
-        <Switch
-          label={t(`${texts}.on`)}
-          checked={isOn}
-          onChange={(event) => onChange(event.currentTarget.checked)}
-        />
-      </Stack>
-    </Surface>
+    <Card title={t(`${texts}.title`)}>
+      <Hint>{t(`${texts}.text`)}</Hint>
+      <Switch
+        label={t(`${texts}.on`)}
+        checked={isOn}
+        onChange={(event) => onChange(event.currentTarget.checked)}
+      />
+    </Card>
   );
 }

@@ -1,7 +1,8 @@
 /** The small buttons of a rule's card: edit, move, copy, remove. */
-import { ActionIcon, Group } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { IconArrowDown, IconArrowUp, IconCopy, IconPencil, IconTrash } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
+import { IconButton } from '../../../components/buttons.tsx';
 
 const ICONS = { edit: IconPencil, up: IconArrowUp, down: IconArrowDown, copy: IconCopy, remove: IconTrash };
 export type RuleTool = keyof typeof ICONS;
@@ -20,17 +21,14 @@ export function RuleTools({ rule, disabled, onTool }: RuleToolsProps) {
       {TOOLS.map((tool) => {
         const Icon = ICONS[tool];
         return (
-          <ActionIcon
+          <IconButton
             key={tool}
-            variant="subtle"
-            color="gray.7"
-            aria-label={t(`rules.tool.${tool}`, { rule })}
+            icon={Icon}
+            label={t(`rules.tool.${tool}`, { rule })}
             data-tool={tool}
             disabled={disabled.includes(tool)}
             onClick={() => onTool(tool)}
-          >
-            <Icon size={17} />
-          </ActionIcon>
+          />
         );
       })}
     </Group>

@@ -9,6 +9,7 @@ import {
   kindOf,
   type SingleKind,
 } from './condition-kinds.ts';
+import type { Attachment } from './condition-value.tsx';
 import type { Time } from './time-value.tsx';
 import { weekdayName } from './weekday-name.ts';
 
@@ -80,13 +81,6 @@ function timeWords(
     ...(hours === undefined ? [] : [hours.replace('-', '–')]),
     zone,
   ].join(', ');
-}
-
-interface Attachment {
-  readonly any?: boolean;
-  readonly name?: string;
-  readonly type?: string;
-  readonly countOver?: number;
 }
 
 function attachmentWords(

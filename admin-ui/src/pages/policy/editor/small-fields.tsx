@@ -106,15 +106,12 @@ export function VerifyFields({ action, onChange }: { action: VerifyAction; onCha
         }
         data={Object.keys(TAG_SUBJECT).map((value) => ({ value, label: t(`tagSubject.${value}`) }))}
       />
-      <NativeSelect
-        aria-label={t('action.field.inBody')}
+      <OptionSelect
+        name="inBody"
+        texts="inBody"
+        options={['none', 'top', 'bottom']}
         value={action.inBody ?? 'none'}
-        onChange={(event) => {
-          const { inBody: _, ...others } = action;
-          const place = event.currentTarget.value;
-          onChange(place === 'top' || place === 'bottom' ? { ...others, inBody: place } : others);
-        }}
-        data={['none', 'top', 'bottom'].map((value) => ({ value, label: t(`inBody.${value}`) }))}
+        onChange={(place) => onChange(withOptional(action, 'inBody', place === 'none' ? '' : place))}
       />
     </Group>
   );
@@ -125,6 +122,8 @@ interface OptionSelectProps<Value> {
   readonly name: string;
   /** Prefix of the keys of the option labels. */
   readonly texts: string;
+  /** Key of the label of the empty option, below `texts`. */
+  readonly unset?: string;
   readonly options: readonly Value[];
   readonly value: Value;
   onChange(value: Value): void;
@@ -133,6 +132,7 @@ interface OptionSelectProps<Value> {
 export function OptionSelect<Value extends string>({
   name,
   texts,
+  unset,
   options,
   value,
   onChange,
@@ -143,7 +143,17 @@ export function OptionSelect<Value extends string>({
       aria-label={t(`action.field.${name}`)}
       value={value}
       onChange={(event) => onChange(event.currentTarget.value as Value)}
-      data={options.map((option: string) => ({ value: option, label: t(`${texts}.${option}`) }))}
+      data={options.map((option: string) => ({ value: option, label: t(`${texts}.${option || unset}`) }))}
     />
   );
+}
+
+/** Sets an optional property, or removes it if the value is empty. */
+export function withOptional<T extends object, Key extends keyof T>(
+  object: T,
+  key: Key,
+  value: T[Key] | '',
+): T {
+  const { [key]: _, ...others } = object;
+  return (value === '' ? others : { ...others, [key]: value }) as T;
 }

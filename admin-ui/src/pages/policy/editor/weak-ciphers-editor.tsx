@@ -1,8 +1,8 @@
 /** The switch for S/MIME mail in ciphers that protect nobody any more: which of them are opened. */
-import { Checkbox, Group, Stack } from '@mantine/core';
+import { Checkbox, Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '../../../api/types.ts';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 
 type WeakCiphers = NonNullable<RuleSet['weakCiphers']>;
@@ -17,21 +17,19 @@ interface WeakCiphersEditorProps {
 export function WeakCiphersEditor({ ciphers, onChange }: WeakCiphersEditorProps) {
   const { t } = useTranslation();
   return (
-    <Surface title={t('weakCiphers.title')}>
-      <Stack gap="sm">
-        <Hint>{t('weakCiphers.text')}</Hint>
-        <Checkbox.Group
-          aria-label={t('weakCiphers.title')}
-          value={[...ciphers]}
-          onChange={(chosen) => onChange(CIPHERS.filter((cipher) => chosen.includes(cipher)))}
-        >
-          <Group gap="lg">
-            {CIPHERS.map((cipher) => (
-              <Checkbox key={cipher} value={cipher} label={cipher.toUpperCase()} />
-            ))}
-          </Group>
-        </Checkbox.Group>
-      </Stack>
-    </Surface>
+    <Card title={t('weakCiphers.title')}>
+      <Hint>{t('weakCiphers.text')}</Hint>
+      <Checkbox.Group
+        aria-label={t('weakCiphers.title')}
+        value={[...ciphers]}
+        onChange={(chosen) => onChange(CIPHERS.filter((cipher) => chosen.includes(cipher)))}
+      >
+        <Group gap="lg">
+          {CIPHERS.map((cipher) => (
+            <Checkbox key={cipher} value={cipher} label={cipher.toUpperCase()} />
+          ))}
+        </Group>
+      </Checkbox.Group>
+    </Card>
   );
 }

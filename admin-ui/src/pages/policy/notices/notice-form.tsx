@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { NoticeKind, NoticeTemplate, NoticeWords } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { runs, SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -87,14 +87,8 @@ export function NoticeForm(props: NoticeFormProps) {
           <ErrorNotice error={save.error ?? remove.error} />
           {can('notices.setTemplate') && (
             <Group>
-              <Button onClick={() => save.mutate()} loading={save.isPending}>
-                {t('notices.save')}
-              </Button>
-              {own !== null && (
-                <SecondaryButton onClick={() => remove.mutate()} loading={remove.isPending}>
-                  {t('notices.remove')}
-                </SecondaryButton>
-              )}
+              <Button {...runs(save)}>{t('notices.save')}</Button>
+              {own !== null && <SecondaryButton {...runs(remove)}>{t('notices.remove')}</SecondaryButton>}
             </Group>
           )}
         </Stack>

@@ -1,5 +1,5 @@
 /** The notice as people will read it, before it is saved, and what is wrong with its words in braces. */
-import { Stack, Text, Title } from '@mantine/core';
+import { Stack, Title } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useId } from 'react';
@@ -8,7 +8,7 @@ import { api } from '../../../api/client.ts';
 import type { NoticeKind, NoticeTemplate } from '../../../api/types.ts';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Hint, LongText } from '../../../components/text.tsx';
+import { Hint, ItemTitle, LongText } from '../../../components/text.tsx';
 
 const DEBOUNCE_MS = 400;
 
@@ -54,9 +54,7 @@ export function NoticePreview({ domain, template, language, kind }: NoticePrevie
               {subject !== '' && (
                 <>
                   <Hint>{t('pdf.template.preview.subject')}</Hint>
-                  <Text fw={600} mb="sm" className="sg-long">
-                    {subject}
-                  </Text>
+                  <ItemTitle mb="sm">{subject}</ItemTitle>
                 </>
               )}
               <LongText style={{ whiteSpace: 'pre-wrap' }}>{text}</LongText>

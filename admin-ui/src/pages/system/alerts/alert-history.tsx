@@ -1,5 +1,5 @@
 /** The alarms that this gateway has raised, newest first. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -7,7 +7,7 @@ import { StatusBadge } from '../../../components/mark.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Caption, LongText, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { AlarmLink, alarmWords } from './alert-words.tsx';
 
@@ -16,7 +16,7 @@ type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
 const REFRESH_MS = 15_000;
 
 export function AlertHistory() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['alarms', 'history'],
     queryFn: () => api.alarms.history.query(),
@@ -33,9 +33,7 @@ export function AlertHistory() {
   ];
   const line = (row: PastAlert) => {
     const { what, todo } = alarmWords(row, t);
-    const times = [row.sinceMs, row.endedAtMs].flatMap((atMs) =>
-      atMs === null ? [] : formatDateTime(atMs, i18n.language),
-    );
+    const times = [row.sinceMs, row.endedAtMs].flatMap((atMs) => (atMs === null ? [] : formatDateTime(atMs)));
     return (
       <div className="sg-row" key={`${row.sinceMs} ${row.code} ${row.sentence}`}>
         <Group justify="space-between" gap="xs">
@@ -55,11 +53,7 @@ export function AlertHistory() {
       </div>
     );
   };
-  const empty = (
-    <Text size="sm" p="md">
-      {t('alarms.noHistory')}
-    </Text>
-  );
+  const empty = <BodyText p="md">{t('alarms.noHistory')}</BodyText>;
   return (
     <Surface title={t('alarms.history')} flush>
       <QueryResult query={query}>

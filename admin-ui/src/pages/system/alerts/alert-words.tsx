@@ -1,10 +1,9 @@
 /** An alarm in the reader's language, and the way to the page where it is mended. */
-import { Anchor } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { Alarm } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { TextLink } from '../../../components/links.tsx';
 
 /** What a page is empty without, by how its address begins; the first that fits counts. */
 const NEEDS: Readonly<Record<string, string>> = {
@@ -38,8 +37,8 @@ export function AlarmLink({ page }: Pick<Alarm, 'page'>) {
   const needs = Object.entries(NEEDS).find(([start]) => page.startsWith(start))?.[1];
   if (page === '/' || (needs !== undefined && !can(needs))) return null;
   return (
-    <Anchor inherit underline="always" c="inherit" renderRoot={(props) => <Link to={page} {...props} />}>
+    <TextLink inherit underline="always" c="inherit" to={page}>
       {t('alarms.open')}
-    </Anchor>
+    </TextLink>
   );
 }

@@ -1,8 +1,9 @@
 /** One channel of alarms: where it leads, whether it works, and a test. */
-import { Button, Group, Stack } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
 import { StatusBadge } from '../../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText, RowTitle } from '../../../components/text.tsx';
@@ -18,15 +19,15 @@ interface LineProps {
 }
 
 export function ChannelItem({ channel, onEdit, onRemove }: LineProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const { name, kind, target, least, sentAtMs, failure } = channel;
   const test = useAction(() => api.alarms.test.mutate({ name }), { invalidates: [['alarms', 'channels']] });
   const button = (needs: string, text: string, onClick: () => void, loading = false) =>
     can(needs) && (
-      <Button size="compact-sm" variant="default" aria-label={`${text}: ${name}`} {...{ onClick, loading }}>
+      <RowButton aria-label={`${text}: ${name}`} {...{ onClick, loading }}>
         {text}
-      </Button>
+      </RowButton>
     );
   return (
     <Stack className="sg-row" gap={4}>
@@ -35,14 +36,14 @@ export function ChannelItem({ channel, onEdit, onRemove }: LineProps) {
       {failure !== null && (
         <StatusBadge tone="bad" wraps>
           {t('alarms.fails', {
-            time: formatDateTime(failure.sinceMs, i18n.language),
+            time: formatDateTime(failure.sinceMs),
             problem: failure.problem,
           })}
         </StatusBadge>
       )}
       {failure === null && sentAtMs !== null && (
         <StatusBadge tone="none" wraps>
-          {t('alarms.lastSent', { time: formatDateTime(sentAtMs, i18n.language) })}
+          {t('alarms.lastSent', { time: formatDateTime(sentAtMs) })}
         </StatusBadge>
       )}
       <Group gap="xs" my={4}>

@@ -1,7 +1,6 @@
 /** Backups on the first page: how old the last one is and what its restore test found, with the way to their page. */
-import { Anchor } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
+import { TextLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Surface } from '../../../components/surface.tsx';
 import { BackupStatus } from './backup-status.tsx';
@@ -10,9 +9,9 @@ import { useBackups } from './use-backups.ts';
 export function BackupCard() {
   const { t } = useTranslation();
   const more = (
-    <Anchor size="sm" renderRoot={(props) => <Link to="/system/backup" {...props} />}>
+    <TextLink size="sm" to="/system/backup">
       {t('backup.more')}
-    </Anchor>
+    </TextLink>
   );
   return (
     <Surface title={t('backup.title')} aside={more}>

@@ -1,5 +1,5 @@
 /** The last backups as the log tells them, and the files that lie at the target now. */
-import { Group, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -8,7 +8,7 @@ import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Hint, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Hint, RowTitle } from '../../../components/text.tsx';
 import { formatBytes, formatDateTime } from '../../../components/time.tsx';
 import { detailOf } from './backup-status.tsx';
 import type { BackupRun } from './use-backups.ts';
@@ -26,15 +26,11 @@ const outcomeOf = ({ end }: BackupRun) => end?.outcome ?? 'running';
 const sizeOf = ({ end }: BackupRun): number | null => (end && 'sizeBytes' in end ? end.sizeBytes : null);
 
 export function RunList({ runs }: { runs: readonly BackupRun[] }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const wordOf = (run: BackupRun): string => t(`backup.outcome.${outcomeOf(run)}`);
   const line = (run: BackupRun) => {
     const size = sizeOf(run);
-    const facts = [
-      formatDateTime(run.begunAt, i18n.language),
-      run.gateway,
-      size && formatBytes(size, i18n.language),
-    ];
+    const facts = [formatDateTime(run.begunAt), run.gateway, size && formatBytes(size)];
     return (
       <div key={run.name} className="sg-row">
         <Group justify="space-between" gap="xs">
@@ -65,7 +61,7 @@ export function RunList({ runs }: { runs: readonly BackupRun[] }) {
 
 /** Asked for by a click: a store may be slow, and may charge for each request. */
 export function StoredList() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['stored backups'],
     queryFn: () => api.backups.stored.query(),
@@ -95,9 +91,9 @@ export function StoredList() {
           { label: t('backup.column.size'), value: (file) => file.sizeBytes },
         ]}
         line={({ name, sizeBytes }) => (
-          <Text key={name} size="sm" className="sg-row sg-long">
-            {name} · {formatBytes(sizeBytes, i18n.language)}
-          </Text>
+          <BodyText key={name} className="sg-row sg-long">
+            {name} · {formatBytes(sizeBytes)}
+          </BodyText>
         )}
         empty={note(t(query.data ? 'backup.stored.none' : 'backup.stored.text'))}
       />

@@ -1,20 +1,19 @@
 /** Backups: their plan, the last ones, how to restore; and the support bundle. */
-import { Button, Code, Group, Stack, Text } from '@mantine/core';
+import { Button, Code, Stack } from '@mantine/core';
 import { IconArchive } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { ActionButton } from '../../../components/buttons.tsx';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
 import { EmptyState } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { saveFile } from '../../../components/save-file.ts';
-import { Surface } from '../../../components/surface.tsx';
-import { LongText } from '../../../components/text.tsx';
+import { Card, Surface } from '../../../components/surface.tsx';
+import { BodyText, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { SystemTabs } from '../system-tabs.tsx';
 import { RunList, StoredList } from './backup-lists.tsx';
@@ -95,15 +94,13 @@ function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
     ['keepDays', keepDays],
   ];
   return (
-    <Surface title={t('backup.plan')} aside={edit}>
-      <Stack gap={4}>
-        {facts.map(([name, value]) => (
-          <LongText key={name}>
-            <b>{t(`backup.field.${name}`)}:</b> {value}
-          </LongText>
-        ))}
-      </Stack>
-    </Surface>
+    <Card title={t('backup.plan')} aside={edit} gap={4}>
+      {facts.map(([name, value]) => (
+        <LongText key={name}>
+          <b>{t(`backup.field.${name}`)}:</b> {value}
+        </LongText>
+      ))}
+    </Card>
   );
 }
 
@@ -128,13 +125,11 @@ function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: s
   const words = ['sealgate', 'restore', ...from, '--key', 'sealgate-backup.key', '--signer', signer];
   const command = words.map(quoted).join(' ');
   return (
-    <Surface title={t('backup.restore.title')}>
-      <Stack gap="sm" align="flex-start">
-        <Text size="sm">{t('backup.restore.text')}</Text>
-        <Code className="sg-long">{command}</Code>
-        <CopyTextButton text={command} />
-      </Stack>
-    </Surface>
+    <Card title={t('backup.restore.title')} align="flex-start">
+      <BodyText>{t('backup.restore.text')}</BodyText>
+      <Code className="sg-long">{command}</Code>
+      <CopyTextButton text={command} />
+    </Card>
   );
 }
 
@@ -142,16 +137,9 @@ function SupportCard() {
   const { t } = useTranslation();
   const bundle = useAction(() => api.backups.supportBundle.query().then(saveFile));
   return (
-    <Surface title={t('backup.support.title')}>
-      <Stack gap="sm">
-        <Text size="sm">{t('backup.support.text')}</Text>
-        <Group>
-          <SecondaryButton loading={bundle.isPending} onClick={() => bundle.mutate()}>
-            {t('backup.support.save')}
-          </SecondaryButton>
-        </Group>
-        <ErrorNotice error={bundle.error} />
-      </Stack>
-    </Surface>
+    <Card title={t('backup.support.title')}>
+      <BodyText>{t('backup.support.text')}</BodyText>
+      <ActionButton action={bundle}>{t('backup.support.save')}</ActionButton>
+    </Card>
   );
 }

@@ -3,7 +3,7 @@ import { Progress, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { StatusBadge } from '../../../components/mark.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { BodyText, Hint } from '../../../components/text.tsx';
 import { formatBytes, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import type { BackupRun, BackupState } from './use-backups.ts';
 
@@ -15,7 +15,7 @@ export function detailOf({ end }: BackupRun, t: TFunction): string {
 }
 
 export function BackupStatus({ state }: { state: BackupState }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { plan, lastTested, failed, running, isOld, nextAtMs } = state;
   return (
     <Stack gap="xs">
@@ -35,9 +35,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
       </Text>
       {running && (
         <div role="status">
-          <Text size="sm">
-            {t(`backup.step.${running.step}`, { done: formatBytes(running.doneBytes, i18n.language) })}
-          </Text>
+          <BodyText>{t(`backup.step.${running.step}`, { done: formatBytes(running.doneBytes) })}</BodyText>
           {running.sizeBytes !== null && (
             <Progress
               value={(100 * running.doneBytes) / running.sizeBytes}
@@ -48,9 +46,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
       )}
       {plan && !running && (
         <Hint>
-          {nextAtMs === null
-            ? t('backup.every.0')
-            : t('backup.next', { at: formatDateTime(nextAtMs, i18n.language) })}
+          {nextAtMs === null ? t('backup.every.0') : t('backup.next', { at: formatDateTime(nextAtMs) })}
         </Hint>
       )}
     </Stack>

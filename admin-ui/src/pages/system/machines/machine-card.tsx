@@ -1,5 +1,5 @@
 /** One machine, and what can be done to it. */
-import { Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+import { Button, Group, SimpleGrid, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../../../api/client.ts';
@@ -7,8 +7,8 @@ import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { StatusBadge } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Caption, Hint, LongText, RowTitle } from '../../../components/text.tsx';
+import { Card, Surface } from '../../../components/surface.tsx';
+import { BodyText, Caption, Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { formatBytes, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import { type MachineAct, MachineDialog } from './machine-dialog.tsx';
 
@@ -27,44 +27,42 @@ export function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): 
   if (state === null)
     return (
       <Surface title={title} aside={<StatusBadge tone="bad">{t('machines.silent')}</StatusBadge>}>
-        <Text size="sm">{t('machines.silentText')}</Text>
+        <BodyText>{t('machines.silentText')}</BodyText>
       </Surface>
     );
   const level = state.runLevel?.level ?? 'running';
   return (
-    <Surface
+    <Card
       title={title}
       aside={<StatusBadge tone={TONES[level]}>{t(`machines.level.${level}.name`)}</StatusBadge>}
+      gap="md"
     >
-      <Stack gap="md">
-        <Facts state={state} />
-        <Group gap="xs">
-          {can('system.setRunLevel') &&
-            LEVELS.filter((to) => to !== level).map((to) => (
-              <Button
-                key={to}
-                variant={to === 'running' ? 'filled' : 'default'}
-                onClick={() => setAct({ level: to })}
-              >
-                {t(`machines.level.${to}.action`)}
-              </Button>
-            ))}
-          {can('system.setLogLevel') && (
-            <SecondaryButton onClick={() => setAct('log')}>{t('machines.log.action')}</SecondaryButton>
-          )}
-        </Group>
-        <Processes state={state} onRestart={state.isSupervised && can('system.restart') ? setAct : null} />
-      </Stack>
+      <Facts state={state} />
+      <Group gap="xs">
+        {can('system.setRunLevel') &&
+          LEVELS.filter((to) => to !== level).map((to) => (
+            <Button
+              key={to}
+              variant={to === 'running' ? 'filled' : 'default'}
+              onClick={() => setAct({ level: to })}
+            >
+              {t(`machines.level.${to}.action`)}
+            </Button>
+          ))}
+        {can('system.setLogLevel') && (
+          <SecondaryButton onClick={() => setAct('log')}>{t('machines.log.action')}</SecondaryButton>
+        )}
+      </Group>
+      <Processes state={state} onRestart={state.isSupervised && can('system.restart') ? setAct : null} />
       {act !== null && (
         <MachineDialog gateway={name} act={act} onClose={() => setAct(null)} onDone={onChanged} />
       )}
-    </Surface>
+    </Card>
   );
 }
 
 function Facts({ state }: { state: MachineState }) {
   const { t, i18n } = useTranslation();
-  const { language } = i18n;
   const { runLevel, logLevel, mails } = state;
   const left = mails.inLine + mails.fresh;
   const end = mails.deferred + mails.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
@@ -73,17 +71,17 @@ function Facts({ state }: { state: MachineState }) {
     t('machines.about', {
       hostname: state.hostname,
       version: state.version,
-      at: formatDateTime(state.bootedAtMs, language),
+      at: formatDateTime(state.bootedAtMs),
     }),
     t('machines.room', {
-      load: state.load.toLocaleString(language, { maximumFractionDigits: 1 }),
+      load: state.load.toLocaleString(i18n.language, { maximumFractionDigits: 1 }),
       processors: state.processors,
-      free: formatBytes(state.freeMemoryBytes, language),
-      memory: formatBytes(state.memoryBytes, language),
-      disk: formatBytes(state.freeDiskBytes, language),
+      free: formatBytes(state.freeMemoryBytes),
+      memory: formatBytes(state.memoryBytes),
+      disk: formatBytes(state.freeDiskBytes),
     }),
     ...(logLevel
-      ? [t('machines.log.until', { level: logLevel.level, at: formatDateTime(logLevel.untilMs, language) })]
+      ? [t('machines.log.until', { level: logLevel.level, at: formatDateTime(logLevel.untilMs) })]
       : []),
   ];
   return (
@@ -98,7 +96,7 @@ function Facts({ state }: { state: MachineState }) {
           }
         >
           {t('machines.since', {
-            at: formatDateTime(runLevel.sinceMs, language),
+            at: formatDateTime(runLevel.sinceMs),
             actor: runLevel.actor,
             reason: runLevel.reason,
           })}

@@ -48,7 +48,7 @@ export function MachineDialog({ act, ...props }: DialogProps & { readonly act: M
 }
 
 function LogLevelDialog({ gateway, ...ends }: DialogProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const form = useForm({ level: 'debug' as (typeof LOG_LEVELS)[number], minutes: 30 });
   const { level, minutes } = form.values;
   return (
@@ -73,7 +73,7 @@ function LogLevelDialog({ gateway, ...ends }: DialogProps) {
           {...form.parsed('minutes', Number)}
           data={MINUTES.map((one) => ({
             value: String(one),
-            label: formatDuration(one * 60e6, i18n.language),
+            label: formatDuration(one * 60e6),
           }))}
         />
       )}

@@ -58,7 +58,7 @@ function changeOf(form: NetworkValues, before: NetworkValues, link: LinkState | 
 }
 
 export function NetworkDialog(props: DialogProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { link, onClose, onDone } = props;
   const [before] = useState(() => formOf(props));
   const form = useForm({ ...before, seconds: 300 });
@@ -94,7 +94,7 @@ export function NetworkDialog(props: DialogProps) {
       <NativeSelect
         label={t('network.time')}
         {...form.parsed('seconds', Number)}
-        data={SECONDS.map((one) => ({ value: String(one), label: formatDuration(one * 1e6, i18n.language) }))}
+        data={SECONDS.map((one) => ({ value: String(one), label: formatDuration(one * 1e6) }))}
       />
     </ReasonDialog>
   );

@@ -1,17 +1,17 @@
 /** This machine's network: as it is, and a change that is being tried. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group, Text } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { runs, SecondaryButton } from '../../../components/buttons.tsx';
 import { StatusBadge } from '../../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { LongText } from '../../../components/text.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText, LongText } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { type LinkState, NetworkDialog, type NetworkView } from './network-dialog.tsx';
@@ -19,7 +19,7 @@ import { type LinkState, NetworkDialog, type NetworkView } from './network-dialo
 const POLL_MS = 2000;
 
 export function NetworkPage() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<LinkState | 'names' | null>(null);
   const query = useQuery({
@@ -51,7 +51,7 @@ export function NetworkPage() {
       {last && !trial && (
         <Notice tone={last.end === 'kept' ? 'good' : 'warn'}>
           {t(`network.end.${last.end}`, {
-            at: formatDateTime(last.atMs, i18n.language),
+            at: formatDateTime(last.atMs),
             problem: last.problem,
           })}
         </Notice>
@@ -59,20 +59,18 @@ export function NetworkPage() {
       <QueryResult query={query}>
         {({ state }) => (
           <>
-            <Surface title={t('network.names')}>
-              <Stack gap={4}>
-                <Line name="hostname" values={[state.hostname]} />
-                <Line name="servers" values={state.dns.servers} />
-                <Line name="search" values={state.dns.search} />
-                <Line
-                  name="timeServers"
-                  values={state.timeServers.length > 0 ? state.timeServers : [t('network.ofSystem')]}
-                />
-                {changeButton('names', t('network.names'))}
-              </Stack>
-            </Surface>
+            <Card title={t('network.names')} gap={4}>
+              <Line name="hostname" values={[state.hostname]} />
+              <Line name="servers" values={state.dns.servers} />
+              <Line name="search" values={state.dns.search} />
+              <Line
+                name="timeServers"
+                values={state.timeServers.length > 0 ? state.timeServers : [t('network.ofSystem')]}
+              />
+              {changeButton('names', t('network.names'))}
+            </Card>
             {state.interfaces.map((link) => (
-              <Surface
+              <Card
                 key={link.name}
                 title={link.name}
                 aside={
@@ -80,17 +78,16 @@ export function NetworkPage() {
                     {t(link.isUp ? 'network.up' : 'network.down')}
                   </StatusBadge>
                 }
+                gap={4}
               >
-                <Stack gap={4}>
-                  <Line name="addresses" values={link.addresses} />
-                  <Line name="routes" values={link.routes.map(({ to, via }) => `${to} via ${via}`)} />
-                  <Line name="given" values={link.given} />
-                  <Line name="mac" values={[link.mac]} />
-                  {link.fixedBy === null
-                    ? changeButton(link, link.name)
-                    : readOnly === null && <Text size="sm">{t(`network.fixedBy.${link.fixedBy}`)}</Text>}
-                </Stack>
-              </Surface>
+                <Line name="addresses" values={link.addresses} />
+                <Line name="routes" values={link.routes.map(({ to, via }) => `${to} via ${via}`)} />
+                <Line name="given" values={link.given} />
+                <Line name="mac" values={[link.mac]} />
+                {link.fixedBy === null
+                  ? changeButton(link, link.name)
+                  : readOnly === null && <BodyText>{t(`network.fixedBy.${link.fixedBy}`)}</BodyText>}
+              </Card>
             ))}
             {editing && (
               <NetworkDialog
@@ -140,12 +137,10 @@ function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialPr
         {addresses.length > 0 && t('network.elsewhere', { addresses: addresses.join(', ') })}
         {stage !== 'undoing' && can('network.keep') && (
           <Group gap="xs" mt="xs">
-            <Button disabled={stage !== 'waits'} loading={keep.isPending} onClick={() => keep.mutate()}>
+            <Button disabled={stage !== 'waits'} {...runs(keep)}>
               {t('network.keep')}
             </Button>
-            <SecondaryButton loading={undo.isPending} onClick={() => undo.mutate()}>
-              {t('network.undo')}
-            </SecondaryButton>
+            <SecondaryButton {...runs(undo)}>{t('network.undo')}</SecondaryButton>
           </Group>
         )}
       </Notice>

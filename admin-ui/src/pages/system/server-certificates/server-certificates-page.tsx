@@ -1,5 +1,5 @@
 /** The certificates that this machine's pages and STARTTLS show: where each comes from, and the ways to replace it. */
-import { Group, Stack, Text } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -10,8 +10,8 @@ import { StatusBadge } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { LongText } from '../../../components/text.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText, LongText } from '../../../components/text.tsx';
 import { formatDate, formatDateTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import {
@@ -64,7 +64,7 @@ export function ServerCertificatesPage() {
 }
 
 function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: CertificateMethod): void }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const { server, source, certificate, acme } = row;
   const leftMs = (certificate?.notAfterMs ?? 0) - Date.now();
@@ -77,46 +77,42 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
   const mark = certificate ? (
     <StatusBadge tone={leftMs < 0 ? 'bad' : leftMs < SOON_MS ? 'warn' : 'good'}>
       {t(leftMs < 0 ? 'servers.ended' : 'servers.until', {
-        day: formatDate(certificate.notAfterMs, i18n.language),
+        day: formatDate(certificate.notAfterMs),
       })}
     </StatusBadge>
   ) : (
     <StatusBadge tone={source === 'none' ? 'none' : 'bad'}>{t('servers.none')}</StatusBadge>
   );
-  const order = acme && { directory: acme.directory, at: formatDateTime(acme.dueAtMs, i18n.language) };
+  const order = acme && { directory: acme.directory, at: formatDateTime(acme.dueAtMs) };
   return (
-    <Surface title={t(`servers.name.${server}`)} aside={mark}>
-      <Stack gap="xs">
-        <Text size="sm">{t(`servers.source.${source}`)}</Text>
-        {certificate && (
-          <LongText>
-            {t('servers.facts', {
-              names: certificate.names.join(', ') || '–',
-              issuer: certificate.issuer,
-              intermediates: certificate.intermediates,
-            })}
-          </LongText>
+    <Card title={t(`servers.name.${server}`)} aside={mark} gap="xs">
+      <BodyText>{t(`servers.source.${source}`)}</BodyText>
+      {certificate && (
+        <LongText>
+          {t('servers.facts', {
+            names: certificate.names.join(', ') || '–',
+            issuer: certificate.issuer,
+            intermediates: certificate.intermediates,
+          })}
+        </LongText>
+      )}
+      {order && <Notice tone="calm">{t(acme.isUnderWay ? 'servers.ordering' : 'servers.due', order)}</Notice>}
+      {acme?.problem && (
+        <Notice tone="warn" title={t('servers.failed')}>
+          {acme.problem}
+        </Notice>
+      )}
+      <Group gap="xs">
+        {ways.flatMap(([method, isOpen]) =>
+          isOpen ? (
+            <SecondaryButton key={method} onClick={() => onMethod(method)}>
+              {t(`servers.${method}.action`)}
+            </SecondaryButton>
+          ) : (
+            []
+          ),
         )}
-        {order && (
-          <Notice tone="calm">{t(acme.isUnderWay ? 'servers.ordering' : 'servers.due', order)}</Notice>
-        )}
-        {acme?.problem && (
-          <Notice tone="warn" title={t('servers.failed')}>
-            {acme.problem}
-          </Notice>
-        )}
-        <Group gap="xs">
-          {ways.flatMap(([method, isOpen]) =>
-            isOpen ? (
-              <SecondaryButton key={method} onClick={() => onMethod(method)}>
-                {t(`servers.${method}.action`)}
-              </SecondaryButton>
-            ) : (
-              []
-            ),
-          )}
-        </Group>
-      </Stack>
-    </Surface>
+      </Group>
+    </Card>
   );
 }

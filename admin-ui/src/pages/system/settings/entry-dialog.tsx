@@ -1,10 +1,11 @@
 /** Changes one entry: the new value, its difference to the present one, and why. */
-import { Group, Text, Textarea } from '@mantine/core';
+import { Textarea } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { ActionButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { SettingsDifference } from './settings-difference.tsx';
@@ -50,16 +51,11 @@ export function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(
         maxRows={16}
         data-autofocus
       />
-      <Group>
-        <SecondaryButton loading={preview.isPending} onClick={() => preview.mutate()}>
-          {t('settings.preview')}
-        </SecondaryButton>
-      </Group>
-      <ErrorNotice error={preview.error} />
+      <ActionButton action={preview}>{t('settings.preview')}</ActionButton>
       {difference?.length === 0 && <Notice tone="calm">{t('settings.same')}</Notice>}
       {difference && <SettingsDifference entries={difference} />}
       {MOVES_THE_PAGE.includes(entry.name) && <Notice tone="warn">{t('settings.movesPage')}</Notice>}
-      <Text size="sm">{t('settings.restarts')}</Text>
+      <BodyText>{t('settings.restarts')}</BodyText>
     </ReasonDialog>
   );
 }

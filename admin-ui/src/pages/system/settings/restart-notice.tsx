@@ -5,7 +5,7 @@ import { formatDateTime } from '../../../components/time.tsx';
 import type { SettingsState } from './use-settings.ts';
 
 export function RestartNotice({ state: { isRestarting, last } }: { state: SettingsState }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   if (isRestarting)
     return (
       <Notice tone="calm" title={t('settings.restarting.title')}>
@@ -18,7 +18,7 @@ export function RestartNotice({ state: { isRestarting, last } }: { state: Settin
     <Notice tone="bad" title={t('settings.putBack.title')}>
       {t('settings.putBack.text', {
         names,
-        at: formatDateTime(last.atMs, i18n.language),
+        at: formatDateTime(last.atMs),
         problem: last.problem,
       })}
     </Notice>

@@ -5,6 +5,7 @@ import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES, invalidate } from '../../../api/query-client.ts';
+import { runs } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RadioGroupField } from '../../../components/radio-choice.tsx';
@@ -86,7 +87,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
       {outcome === 'written' && <Notice tone="warn">{t('setup.written')}</Notice>}
       <ErrorNotice error={apply.error} />
       <Group gap="sm">
-        <Button loading={apply.isPending} disabled={!plan.isSuccess} onClick={() => apply.mutate()}>
+        <Button {...runs(apply)} disabled={!plan.isSuccess}>
           {t(state.tryOut && leaveTryOut ? 'setup.applyLeaving' : 'setup.apply')}
         </Button>
         <Button variant="subtle" onClick={onNext}>

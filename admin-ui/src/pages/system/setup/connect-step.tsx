@@ -1,9 +1,10 @@
 /** What is to be done on the other side: lines for the own mail server, or the way into the guide for a cloud. */
-import { Anchor, Button, Group, Stack, Text } from '@mantine/core';
-import { Link } from '@tanstack/react-router';
+import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { CopyTextButton } from '../../../components/copy-text-button.tsx';
+import { TextLink } from '../../../components/links.tsx';
 import { Notice } from '../../../components/notice.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import type { SetupState, StepProps } from './use-setup.ts';
 
 function OtherSide({ state: { tryOut, answers, lines, inside } }: { state: SetupState }) {
@@ -12,23 +13,23 @@ function OtherSide({ state: { tryOut, answers, lines, inside } }: { state: Setup
   if (tryOut) return <Notice tone="warn">{t('setup.connect.tryOut')}</Notice>;
   if (mailServer && !('host' in mailServer))
     return (
-      <Anchor renderRoot={(props) => <Link to="/mail-flow/cloud" {...props} />}>
+      <TextLink to="/mail-flow/cloud">
         {t('setup.connect.cloud', { name: t(`setup.choice.${mailServer.kind}`) })}
-      </Anchor>
+      </TextLink>
     );
   return (
     <>
-      {inside !== null && <Text size="sm">{t('setup.connect.send', { inside })}</Text>}
+      {inside !== null && <BodyText>{t('setup.connect.send', { inside })}</BodyText>}
       {lines !== null && (
         <>
-          <Text size="sm">{t(`setup.connect.${mailServer?.kind}`)}</Text>
+          <BodyText>{t(`setup.connect.${mailServer?.kind}`)}</BodyText>
           <pre className="sg-source sg-surface">{lines}</pre>
           <Group>
             <CopyTextButton text={lines} />
           </Group>
         </>
       )}
-      <Text size="sm">{t('setup.connect.mx')}</Text>
+      <BodyText>{t('setup.connect.mx')}</BodyText>
     </>
   );
 }
@@ -38,9 +39,9 @@ export function ConnectStep({ state, onNext }: StepProps) {
   return (
     <Stack className="sg-long">
       <OtherSide state={state} />
-      <Anchor renderRoot={(props) => <Link to="/certificates/import" {...props} />}>
+      <TextLink to="/certificates/import">
         {t(state.answers.authority?.kind === 'import' ? 'setup.connect.importOwn' : 'setup.connect.import')}
-      </Anchor>
+      </TextLink>
       <Group>
         <Button onClick={onNext}>{t('setup.next')}</Button>
       </Group>

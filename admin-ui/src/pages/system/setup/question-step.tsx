@@ -1,14 +1,14 @@
 /** One question: its fields, the test of the answer, and on to the next. */
-import { Button, Group, Stack, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
-import { type FormEvent, useState } from 'react';
+import { Button, Group, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { invalidate } from '../../../api/query-client.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { StackForm } from '../../../components/forms.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import type { Form } from '../../../components/use-form.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { Findings } from './findings.tsx';
 import { CHOICES, QUESTIONS, type StepValues } from './questions.ts';
 import { type Answers, type QuestionName, SETUP_KEY, type StepProps } from './use-setup.ts';
@@ -44,58 +44,52 @@ const isTestable = ({ mailServer, authority, rules }: Answers): boolean =>
 export function QuestionStep({ name, state, onNext }: StepProps & { name: QuestionName }) {
   const { t } = useTranslation();
   const question = QUESTIONS[name];
-  const [form, setForm] = useState<StepValues>(() => question.begin(state));
-  const answers = question.answer(form, state);
+  // A test result only applies to the answer that was tested.
+  const form: Form<StepValues> = useForm(question.begin(state), () => check.reset());
+  const { values } = form;
+  const answers = question.answer(values, state);
   const check = useAction(() =>
-    api.setup.check.mutate({ answers, partner: form.partner?.trim() || undefined }),
+    api.setup.check.mutate({ answers, partner: values.partner?.trim() || undefined }),
   );
-  const keep = useMutation({
-    async mutationFn(given: Answers) {
-      await api.setup.answer.mutate({ answers: given });
-      await invalidate(SETUP_KEY);
-    },
+  const keep = useAction((given: Answers) => api.setup.answer.mutate({ answers: given }), {
+    invalidates: [SETUP_KEY],
     onSuccess: onNext,
   });
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    keep.mutate(answers);
-  };
-  const set = (field: string) => (value: string) => {
-    setForm({ ...form, [field]: value });
-    check.reset(); // What was found is about the answer before.
-  };
   return (
-    <form onSubmit={submit}>
-      <Stack>
-        {name === 'authority' && !state.authority.mayBeNamed && (
-          <Notice tone="calm">{t('setup.authorityStays', { name: state.authority.name })}</Notice>
+    <StackForm onSubmit={form.onSubmit(() => keep.mutate(answers))}>
+      {name === 'authority' && !state.authority.mayBeNamed && (
+        <Notice tone="calm">{t('setup.authorityStays', { name: state.authority.name })}</Notice>
+      )}
+      {question.shown(values, state).map((field) => (
+        <Field
+          key={field}
+          name={field}
+          value={values[field] ?? ''}
+          onChange={(value) => form.setValues({ [field]: value })}
+        />
+      ))}
+      {name === 'rules' && <Notice tone="calm">{t(`setup.book.${values.book}`)}</Notice>}
+      <Findings findings={check.data} />
+      <ErrorNotice error={keep.error ?? check.error} />
+      <Group gap="sm">
+        <Button type="submit" loading={keep.isPending}>
+          {t('setup.next')}
+        </Button>
+        {isTestable(answers) && (
+          <SecondaryButton
+            loading={check.isPending}
+            onClick={({ currentTarget }) => {
+              keep.reset();
+              if (currentTarget.form?.reportValidity()) check.mutate();
+            }}
+          >
+            {t('setup.check')}
+          </SecondaryButton>
         )}
-        {question.shown(form, state).map((field) => (
-          <Field key={field} name={field} value={form[field] ?? ''} onChange={set(field)} />
-        ))}
-        {name === 'rules' && <Notice tone="calm">{t(`setup.book.${form.book}`)}</Notice>}
-        <Findings findings={check.data} />
-        <ErrorNotice error={keep.error ?? check.error} />
-        <Group gap="sm">
-          <Button type="submit" loading={keep.isPending}>
-            {t('setup.next')}
-          </Button>
-          {isTestable(answers) && (
-            <SecondaryButton
-              loading={check.isPending}
-              onClick={({ currentTarget }) => {
-                keep.reset();
-                if (currentTarget.form?.reportValidity()) check.mutate();
-              }}
-            >
-              {t('setup.check')}
-            </SecondaryButton>
-          )}
-          <Button variant="subtle" onClick={() => keep.mutate({ [name]: null })}>
-            {t('setup.skip')}
-          </Button>
-        </Group>
-      </Stack>
-    </form>
+        <Button variant="subtle" onClick={() => keep.mutate({ [name]: null })}>
+          {t('setup.skip')}
+        </Button>
+      </Group>
+    </StackForm>
   );
 }

@@ -1,4 +1,6 @@
 /** The questions of the first run: what their fields begin with, which are shown, and the answer that they make. */
+
+import { splitList } from '../../../components/use-form.ts';
 import type { Answers, QuestionName, SetupState } from './use-setup.ts';
 
 /** The fields as they are typed. A field's texts are `setup.field.<name>` and `setup.help.<name>`. */
@@ -20,7 +22,6 @@ export const CHOICES: Readonly<Record<string, readonly string[]>> = {
   book: ['where-possible', 'board-and-hr', 'everything-or-pdf'],
 };
 
-const listOf = (text = ''): string[] => text.split(/[\s,;]+/).filter(Boolean);
 const isCloud = ({ server }: StepValues): boolean => server === 'exchange-online' || server === 'google';
 
 const serverFields = (known: object | null | undefined): StepValues => {
@@ -42,7 +43,7 @@ export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
   domains: {
     begin: ({ answers }) => ({ domains: answers.domains?.join(', ') ?? '' }),
     shown: () => ['domains'],
-    answer: ({ domains }) => ({ domains: listOf(domains) }),
+    answer: ({ domains = '' }) => ({ domains: splitList(domains) }),
   },
   mailServer: {
     begin: ({ answers: { mailServer: known } }) => ({
@@ -54,7 +55,7 @@ export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
     answer: (form) => ({
       mailServer: isCloud(form)
         ? { kind: form.server as 'google' }
-        : { kind: form.server as Server['kind'], ...serverOf(form), peers: listOf(form.peers) },
+        : { kind: form.server as Server['kind'], ...serverOf(form), peers: splitList(form.peers ?? '') },
     }),
   },
   listen: {
@@ -101,8 +102,8 @@ export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
       always: rules?.always.join(', ') ?? '',
     }),
     shown: ({ book }) => (book === 'board-and-hr' ? ['book', 'always'] : ['book']),
-    answer: ({ book, always }) => ({
-      rules: { book: book as 'board-and-hr', always: book === 'board-and-hr' ? listOf(always) : [] },
+    answer: ({ book, always = '' }) => ({
+      rules: { book: book as 'board-and-hr', always: book === 'board-and-hr' ? splitList(always) : [] },
     }),
   },
 };

@@ -1,11 +1,13 @@
 /** On the first page of a new gateway: the way into the first run, until it is done or declined. */
-import { Button, Group, Text } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { runs } from '../../../components/buttons.tsx';
+import { ButtonLink } from '../../../components/links.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { useSetup } from './use-setup.ts';
 
 export function SetupOffer() {
@@ -15,13 +17,13 @@ export function SetupOffer() {
   if (!state?.isOffered) return null;
   return (
     <Surface title={t('setup.offer.title')}>
-      <Text size="sm">{t('setup.offer.text')}</Text>
+      <BodyText>{t('setup.offer.text')}</BodyText>
       <ErrorNotice error={decline.error} />
       <Group mt="md" gap="sm">
-        <Button renderRoot={(props) => <Link to="/system/setup" {...props} />}>
+        <ButtonLink to="/system/setup">
           {t(Object.keys(state.answers).length > 0 ? 'setup.offer.goOn' : 'setup.offer.begin')}
-        </Button>
-        <Button variant="subtle" loading={decline.isPending} onClick={() => decline.mutate()}>
+        </ButtonLink>
+        <Button variant="subtle" {...runs(decline)}>
           {t('setup.offer.decline')}
         </Button>
       </Group>

@@ -1,5 +1,5 @@
 /** The first run: from a try-out to the first protected mail, a step at a time. It goes on where it stood. */
-import { Button, Group, Stack, Text, Title } from '@mantine/core';
+import { Button, Group, Stack, Title } from '@mantine/core';
 import { IconCheck } from '@tabler/icons-react';
 import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useRef } from 'react';
@@ -7,7 +7,8 @@ import { useTranslation } from 'react-i18next';
 import { Notice } from '../../../components/notice.tsx';
 import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { ApplyStep } from './apply-step.tsx';
 import { ConnectStep } from './connect-step.tsx';
@@ -70,17 +71,13 @@ function Steps({ state }: { state: SetupState }) {
           </Button>
         ))}
       </Group>
-      <Surface>
-        <Stack>
-          <Title order={2} ref={heading} tabIndex={-1}>
-            {t(`setup.step.${step}.title`)}
-          </Title>
-          <Text size="sm" maw={680}>
-            {t(`setup.step.${step}.text`)}
-          </Text>
-          <StepBody step={step} state={state} onNext={() => go(STEPS[number])} />
-        </Stack>
-      </Surface>
+      <Card gap="md">
+        <Title order={2} ref={heading} tabIndex={-1}>
+          {t(`setup.step.${step}.title`)}
+        </Title>
+        <BodyText maw={680}>{t(`setup.step.${step}.text`)}</BodyText>
+        <StepBody step={step} state={state} onNext={() => go(STEPS[number])} />
+      </Card>
     </Stack>
   );
 }

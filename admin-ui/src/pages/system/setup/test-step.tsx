@@ -1,7 +1,7 @@
 /** A test mail through the own mail server, and its way through the gateway as the trace has it. */
-import { Anchor, Button, Group, Stack, TextInput } from '@mantine/core';
+import { Button, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { getRouteApi, Link } from '@tanstack/react-router';
+import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { MessageTrace } from '../../../api/types.ts';
@@ -11,6 +11,8 @@ import { StageProgress } from '../../messages/stage-progress.tsx';
 import { Findings } from './findings.tsx';
 import type { StepProps } from './use-setup.ts';
 import '../../messages/messages.css';
+import { StackForm } from '../../../components/forms.tsx';
+import { ButtonLink, TextLink } from '../../../components/links.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 const POLL_MS = 2_000;
@@ -59,9 +61,9 @@ function TestTrace({
       {mail.decision?.recipients.map((one, index) => (
         <RecipientCard key={one.recipient} spoolId={spoolId} trace={one} answer={mail.answers[index]} />
       ))}
-      <Anchor renderRoot={(props) => <Link to="/mails/$spoolId" params={{ spoolId }} {...props} />}>
+      <TextLink to="/mails/$spoolId" params={{ spoolId }}>
         {t('setup.test.whole')}
-      </Anchor>
+      </TextLink>
     </>
   );
 }
@@ -79,29 +81,27 @@ export function TestStep({ state }: StepProps) {
   });
   return (
     <Stack>
-      <form onSubmit={form.onSubmit(() => send.mutate())}>
-        <Stack>
-          {(['sender', 'recipient'] as const).map((name) => (
-            <TextInput
-              key={name}
-              type="email"
-              label={t(`setup.field.${name}`)}
-              description={t(`setup.help.${name}`)}
-              {...form.field(name)}
-              required
-              maw={560}
-            />
-          ))}
-          <Group gap="sm">
-            <Button type="submit" loading={send.isPending}>
-              {t('setup.test.send')}
-            </Button>
-            <Button variant="subtle" renderRoot={(props) => <Link to="/" {...props} />}>
-              {t('setup.test.end')}
-            </Button>
-          </Group>
-        </Stack>
-      </form>
+      <StackForm onSubmit={form.onSubmit(() => send.mutate())}>
+        {(['sender', 'recipient'] as const).map((name) => (
+          <TextInput
+            key={name}
+            type="email"
+            label={t(`setup.field.${name}`)}
+            description={t(`setup.help.${name}`)}
+            {...form.field(name)}
+            required
+            maw={560}
+          />
+        ))}
+        <Group gap="sm">
+          <Button type="submit" loading={send.isPending}>
+            {t('setup.test.send')}
+          </Button>
+          <ButtonLink variant="subtle" to="/">
+            {t('setup.test.end')}
+          </ButtonLink>
+        </Group>
+      </StackForm>
       <ErrorNotice error={send.error} />
       <Findings findings={send.data && [send.data.finding]} />
       {from && to && since && <TestTrace from={from} to={to} sinceMs={since} tryOut={state.tryOut} />}

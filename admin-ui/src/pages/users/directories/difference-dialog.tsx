@@ -7,7 +7,7 @@ import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { RowTitle } from '../../../components/text.tsx';
+import { BodyText, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { describeHalt } from './directory-row.tsx';
 import { ImportPreviewView, SampleList } from './import-preview.tsx';
@@ -88,7 +88,7 @@ function Seats({ seats }: { seats: SeatsPreview }) {
       />
       <SampleList title={t('directories.operators')} lines={operators.first} count={operators.count} />
       <SampleList title={t('directories.emptyGroups')} lines={emptyGroups} count={emptyGroups.length} />
-      {strangers > 0 && <Text size="sm">{t('directories.strangers', { count: strangers })}</Text>}
+      {strangers > 0 && <BodyText>{t('directories.strangers', { count: strangers })}</BodyText>}
     </>
   );
 }

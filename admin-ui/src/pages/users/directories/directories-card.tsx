@@ -1,5 +1,5 @@
 /** Directories of the company that the gateway reads by itself: how each of them is, and what can be done. */
-import { Group, Stack } from '@mantine/core';
+import { Group } from '@mantine/core';
 import { IconPlugConnected } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -11,7 +11,7 @@ import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Card } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { DifferenceDialog } from './difference-dialog.tsx';
 import { DirectoryDialog } from './directory-dialog.tsx';
@@ -29,50 +29,48 @@ export function DirectoriesCard() {
   const query = useQuery({ queryKey: ['directories'], queryFn: () => api.directories.list.query() });
   const rows: readonly DirectoryRow[] = query.data ?? [];
   return (
-    <Surface title={t('directories.title')}>
-      <Stack gap="sm">
-        <Hint>{t('directories.lead')}</Hint>
-        <QueryResult query={query}>
-          {(all) => (
-            <RowList
-              name={t('directories.title')}
-              rows={all}
-              columns={[
-                { label: t('list.name'), value: (row) => row.settings.name },
-                { label: t('directories.servers'), value: (row) => row.settings.servers.join(', ') },
-                {
-                  label: t('list.state'),
-                  value: (row) => t(`directories.state.${stateOf(row)}`),
-                  filter: true,
-                },
-                { label: t('list.time'), value: (row) => row.readAtMs, isTime: true },
-              ]}
-              line={(row) => (
-                <DirectoryItem
-                  key={row.settings.name}
-                  row={row}
-                  onPreview={() => setPreviewing(row.settings.name)}
-                  onChange={() => setEditing(row.settings)}
-                  onRemove={() => setRemoving(row.settings.name)}
-                />
-              )}
-            />
-          )}
-        </QueryResult>
-        <Group>
-          {can('directories.set') && (
-            <SecondaryButton
-              leftSection={<IconPlugConnected size={16} aria-hidden />}
-              onClick={() => setEditing(newDirectory(rows.map(({ settings }) => settings)))}
-            >
-              {t('directories.connect')}
-            </SecondaryButton>
-          )}
-          {can('directory.read') && (
-            <SecondaryButton onClick={() => setOnce(true)}>{t('once.title')}</SecondaryButton>
-          )}
-        </Group>
-      </Stack>
+    <Card title={t('directories.title')}>
+      <Hint>{t('directories.lead')}</Hint>
+      <QueryResult query={query}>
+        {(all) => (
+          <RowList
+            name={t('directories.title')}
+            rows={all}
+            columns={[
+              { label: t('list.name'), value: (row) => row.settings.name },
+              { label: t('directories.servers'), value: (row) => row.settings.servers.join(', ') },
+              {
+                label: t('list.state'),
+                value: (row) => t(`directories.state.${stateOf(row)}`),
+                filter: true,
+              },
+              { label: t('list.time'), value: (row) => row.readAtMs, isTime: true },
+            ]}
+            line={(row) => (
+              <DirectoryItem
+                key={row.settings.name}
+                row={row}
+                onPreview={() => setPreviewing(row.settings.name)}
+                onChange={() => setEditing(row.settings)}
+                onRemove={() => setRemoving(row.settings.name)}
+              />
+            )}
+          />
+        )}
+      </QueryResult>
+      <Group>
+        {can('directories.set') && (
+          <SecondaryButton
+            leftSection={<IconPlugConnected size={16} aria-hidden />}
+            onClick={() => setEditing(newDirectory(rows.map(({ settings }) => settings)))}
+          >
+            {t('directories.connect')}
+          </SecondaryButton>
+        )}
+        {can('directory.read') && (
+          <SecondaryButton onClick={() => setOnce(true)}>{t('once.title')}</SecondaryButton>
+        )}
+      </Group>
       {editing && (
         <DirectoryDialog
           settings={editing}
@@ -96,6 +94,6 @@ export function DirectoriesCard() {
         onConfirm={(reason) => api.directories.remove.mutate({ name: removing ?? '', reason })}
         invalidates={[['directories']]}
       />
-    </Surface>
+    </Card>
   );
 }

@@ -1,13 +1,13 @@
 /** Connects a directory step by step; what was typed can be tried on the way, and nothing is recorded before the last step. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DirectorySettings } from '../../../api/types.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
+import { ActionButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
+import { StackForm } from '../../../components/forms.tsx';
 import { RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import type { Form } from '../../../components/use-form.ts';
@@ -73,40 +73,35 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
   });
   return (
     <Dialog opened onClose={onClose} title={title}>
-      <form onSubmit={next}>
-        <Stack>
-          <Text size="sm" fw={600} aria-live="polite">
-            {t('directories.step', { at: at + 1, of: STEPS.length + 1 })}: {t(`directories.steps.${step}`)}
-          </Text>
-          <Step key={step} form={form} isNew={isNew} found={test.data ?? null} />
-          {TESTED.includes(step) && (
-            <>
-              <Group>
-                <SecondaryButton disabled={!isReady} loading={test.isPending} onClick={() => test.mutate()}>
-                  {t('directories.test')}
-                </SecondaryButton>
-              </Group>
-              <ErrorNotice error={test.error} />
-              {test.data && <TestResult test={test.data} hasUser={draft.user !== null} />}
-            </>
-          )}
-          <Group justify="space-between">
-            <SecondaryButton onClick={() => (at === 0 ? onClose() : setAt(at - 1))}>
-              {t(at === 0 ? 'cancel' : 'directories.back')}
-            </SecondaryButton>
-            <Group gap="xs">
-              {!isNew && at < STEPS.length - 1 && (
-                <SecondaryButton disabled={!isReady} onClick={() => setAt(STEPS.length)}>
-                  {t('directories.finish')}
-                </SecondaryButton>
-              )}
-              <Button type="submit" disabled={!isReady}>
-                {t('directories.next')}
-              </Button>
-            </Group>
+      <StackForm onSubmit={next}>
+        <RowTitle aria-live="polite">
+          {t('directories.step', { at: at + 1, of: STEPS.length + 1 })}: {t(`directories.steps.${step}`)}
+        </RowTitle>
+        <Step key={step} form={form} isNew={isNew} found={test.data ?? null} />
+        {TESTED.includes(step) && (
+          <>
+            <ActionButton action={test} disabled={!isReady}>
+              {t('directories.test')}
+            </ActionButton>
+            {test.data && <TestResult test={test.data} hasUser={draft.user !== null} />}
+          </>
+        )}
+        <Group justify="space-between">
+          <SecondaryButton onClick={() => (at === 0 ? onClose() : setAt(at - 1))}>
+            {t(at === 0 ? 'cancel' : 'directories.back')}
+          </SecondaryButton>
+          <Group gap="xs">
+            {!isNew && at < STEPS.length - 1 && (
+              <SecondaryButton disabled={!isReady} onClick={() => setAt(STEPS.length)}>
+                {t('directories.finish')}
+              </SecondaryButton>
+            )}
+            <Button type="submit" disabled={!isReady}>
+              {t('directories.next')}
+            </Button>
           </Group>
-        </Stack>
-      </form>
+        </Group>
+      </StackForm>
     </Dialog>
   );
 }

@@ -1,11 +1,12 @@
 /** One directory: how it is, what stopped it, and what can be done. */
-import { Button, Group, Stack, Text } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { DirectoryRow, HaltReason } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { SubtleButton } from '../../../components/buttons.tsx';
 import { StatusBadge, type Tone } from '../../../components/mark.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { RelativeTime } from '../../../components/time.tsx';
 
 interface DirectoryItemProps {
@@ -49,24 +50,22 @@ export function DirectoryItem({ row, onPreview, onChange, onRemove }: DirectoryI
           )}
         </Caption>
         {condition.kind === 'silent' && (
-          <Text size="sm">
+          <BodyText>
             {t('directories.silentSince')} <RelativeTime atMs={condition.since} />: {condition.why}
-          </Text>
+          </BodyText>
         )}
         {condition.kind === 'well' && condition.unwritten !== undefined && (
-          <Text size="sm">{t('directories.published.unwritten', { why: condition.unwritten })}</Text>
+          <BodyText>{t('directories.published.unwritten', { why: condition.unwritten })}</BodyText>
         )}
         {condition.kind === 'well' && condition.doubts !== undefined && (
-          <Text size="sm">{t('directories.doubts', { count: condition.doubts })}</Text>
+          <BodyText>{t('directories.doubts', { count: condition.doubts })}</BodyText>
         )}
         {condition.kind === 'halted' &&
           condition.reasons.map((reason) => (
-            <Text size="sm" key={`${reason.what} ${reason.name}`}>
-              {describeHalt(reason, t)}
-            </Text>
+            <BodyText key={`${reason.what} ${reason.name}`}>{describeHalt(reason, t)}</BodyText>
           ))}
         {condition.kind === 'halted' && condition.reasons.some(({ what }) => what === 'rule') && (
-          <Text size="sm">{t('directories.ruleFirst')}</Text>
+          <BodyText>{t('directories.ruleFirst')}</BodyText>
         )}
         <Group gap="xs">
           {can('directories.sync') && (
@@ -79,24 +78,14 @@ export function DirectoryItem({ row, onPreview, onChange, onRemove }: DirectoryI
             </Button>
           )}
           {can('directories.set') && (
-            <Button
-              size="compact-sm"
-              variant="subtle"
-              onClick={onChange}
-              aria-label={t('directories.changeOf', { name })}
-            >
+            <SubtleButton onClick={onChange} aria-label={t('directories.changeOf', { name })}>
               {t('directories.change')}
-            </Button>
+            </SubtleButton>
           )}
           {can('directories.remove') && (
-            <Button
-              size="compact-sm"
-              variant="subtle"
-              onClick={onRemove}
-              aria-label={t('directories.removeOf', { name })}
-            >
+            <SubtleButton onClick={onRemove} aria-label={t('directories.removeOf', { name })}>
               {t('directories.remove')}
-            </Button>
+            </SubtleButton>
           )}
         </Group>
       </Stack>

@@ -4,6 +4,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { directoryListsQuery } from '../../../api/queries.ts';
 import type { ImportedList, ImportPreview } from '../../../api/types.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
@@ -99,7 +100,7 @@ const ENCODINGS = ['windows-1252', 'windows-1250', 'windows-1251', 'windows-1253
 
 function ImportOptions({ preview, options, onChange }: ImportOptionsProps) {
   const { t } = useTranslation();
-  const known = useQuery({ queryKey: ['directory', 'lists'], queryFn: () => api.directory.lists.query() });
+  const known = useQuery(directoryListsQuery);
   const lists: readonly ImportedList[] = known.data?.lists ?? [];
   const [name, setName] = useState(options.list);
   const columns = [...new Set([...options.columns, ...preview.leftOut])];

@@ -24,8 +24,6 @@ const TIMES = [
 export function LookupStep({ form }: StepProps) {
   const { lookup } = form.values;
   const { t } = useTranslation();
-  const change = (next: Partial<Lookup>): void =>
-    form.setValues({ lookup: { ...(lookup ?? DEFAULTS), ...next } });
   return (
     <>
       <Checkbox
@@ -44,21 +42,19 @@ export function LookupStep({ form }: StepProps) {
             value={[...lookup.partners]}
             maxTags={200}
             acceptValueOnBlur
-            onChange={(partners) => change({ partners })}
+            onChange={form.field('lookup.partners').onChange}
           />
           {TIMES.map(([name, min, max]) => (
             <NumberField
               key={name}
               label={t(`directories.lookup.${name}`)}
               {...{ min, max }}
-              value={lookup[name]}
-              onChange={(value) => change({ [name]: value })}
+              {...form.field(`lookup.${name}`)}
             />
           ))}
           <RadioGroupField
             label={t('directories.lookup.otherwise')}
-            value={lookup.otherwise}
-            onChange={(value) => change({ otherwise: value })}
+            {...form.field('lookup.otherwise')}
             choices={{ hold: t('directories.lookup.hold'), strictest: t('directories.lookup.strictest') }}
           />
         </>

@@ -2,14 +2,14 @@
 import { Checkbox, TagsInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
+import { directoryNamesQuery } from '../../../api/queries.ts';
 import { RadioGroupField } from '../../../components/radio-choice.tsx';
 import type { StepProps } from './server-steps.tsx';
 
 export function SeatsStep({ form }: StepProps) {
   const { seats } = form.values;
   const { t } = useTranslation();
-  const names = useQuery({ queryKey: ['directory', 'names'], queryFn: () => api.directory.names.query() });
+  const names = useQuery(directoryNamesQuery);
   const before = seats ?? { groups: [], takesOver: false };
   return (
     <>
@@ -29,15 +29,9 @@ export function SeatsStep({ form }: StepProps) {
             maxTags={200}
             splitChars={[]} // A group may have a comma in its name.
             acceptValueOnBlur
-            onChange={(groups) => form.setValues({ seats: { ...seats, groups } })}
+            onChange={form.field('seats.groups').onChange}
           />
-          <Checkbox
-            label={t('directories.takesOver')}
-            checked={seats.takesOver}
-            onChange={(event) =>
-              form.setValues({ seats: { ...seats, takesOver: event.currentTarget.checked } })
-            }
-          />
+          <Checkbox label={t('directories.takesOver')} {...form.checkbox('seats.takesOver')} />
         </>
       )}
     </>

@@ -1,0 +1,45 @@
+/** The menu of actions at the end of a list row. */
+
+import { Menu } from '@mantine/core';
+import { type Icon, IconDots } from '@tabler/icons-react';
+import type { ReactNode } from 'react';
+import { IconButton } from './buttons.tsx';
+
+interface RowMenuProps<Action> {
+  readonly label: string;
+  readonly items: readonly { readonly action: Action; readonly icon: Icon; readonly shown: boolean }[];
+  /** Extra items, shown first. */
+  readonly children?: ReactNode;
+  labelOf(action: Action): string;
+  onAction(action: Action): void;
+}
+
+export function RowMenu<Action extends string>({
+  label,
+  items,
+  children,
+  labelOf,
+  onAction,
+}: RowMenuProps<Action>) {
+  return (
+    <Menu position="bottom-end">
+      <Menu.Target>
+        <IconButton icon={IconDots} label={label} />
+      </Menu.Target>
+      <Menu.Dropdown>
+        {children}
+        {items
+          .filter(({ shown }) => shown)
+          .map(({ action, icon: Icon }) => (
+            <Menu.Item
+              key={action}
+              leftSection={<Icon size={16} aria-hidden />}
+              onClick={() => onAction(action)}
+            >
+              {labelOf(action)}
+            </Menu.Item>
+          ))}
+      </Menu.Dropdown>
+    </Menu>
+  );
+}

@@ -1,0 +1,17 @@
+/** Chooses one mail domain, or `*` for all of them. */
+import { Select, type SelectProps } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { domainsQuery } from '../../../api/queries.ts';
+
+export function DomainSelect(props: SelectProps) {
+  const { t } = useTranslation();
+  const domains = useQuery(domainsQuery).data?.map(({ domain }) => domain) ?? [];
+  return (
+    <Select
+      label={t('profiles.for')}
+      data={[{ value: '*', label: t('profiles.all') }, ...domains]}
+      {...props}
+    />
+  );
+}
