@@ -1,19 +1,17 @@
 /**
  * Requests for a second person's consent, with who decided and why, and the acts that need it.
  */
+
 import {
   type Approval,
   type ApprovalEvent,
   approvalDecider,
   isOpen,
 } from '#domain/admin/approvals/approval.ts';
-import {
-  CONSENT_POLICY_STREAM,
-  type ConsentDemanded,
-  consentPolicyDecider,
-} from '#domain/admin/approvals/consent-policy.ts';
+import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/admin/approvals/consent-policy.ts';
 import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/guarded-acts.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
+import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export type KnownApproval = Exclude<Approval, { status: 'absent' }> & {
@@ -34,8 +32,7 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
 
   apply(event: RecordedEvent): void {
     if (event.stream === CONSENT_POLICY_STREAM) {
-      const change = decodeEvent<ConsentDemanded>(consentPolicyDecider, event);
-      this.demandedFor = consentPolicyDecider.evolve(this.demandedFor, change);
+      this.demandedFor = evolve(consentPolicyDecider, this.demandedFor, event);
       return;
     }
     const id = streamId(event, 'approval');

@@ -3,7 +3,6 @@
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   EXTERNAL_ISSUERS_STREAM,
-  type ExternalIssuerEvent,
   type ExternalIssuers,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
@@ -12,6 +11,7 @@ import {
   type ExternalRequestEvent,
   externalRequestDecider,
 } from '#domain/pki/certificates/external-request.ts';
+import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 interface SavedIssuing {
@@ -25,8 +25,7 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
 
   apply(event: RecordedEvent): void {
     if (event.stream === EXTERNAL_ISSUERS_STREAM) {
-      const change = decodeEvent<ExternalIssuerEvent>(externalIssuersDecider, event);
-      this.issuers = externalIssuersDecider.evolve(this.issuers, change);
+      this.issuers = evolve(externalIssuersDecider, this.issuers, event);
       return;
     }
     const address = streamId(event, 'external-request');

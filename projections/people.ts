@@ -1,18 +1,19 @@
 /**
  * Our mail domains and the people in them who hold a seat.
  */
+
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   DEFAULT_RECIPIENT_CHECK,
   type MailDomain,
-  type MailDomainEvent,
   type MailDomainSettings,
   mailDomainDecider,
   type RecipientCheck,
 } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { type Person, type PersonEvent, personDecider } from '#domain/users/person.ts';
-import { SEATS_STREAM, type SeatLimitChosen, type Seats, seatsDecider } from '#domain/users/seats.ts';
+import { SEATS_STREAM, type Seats, seatsDecider } from '#domain/users/seats.ts';
+import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 interface PersonRow {
@@ -51,15 +52,13 @@ export class PeopleProjection implements Projection<SavedPeople> {
 
   apply(event: RecordedEvent): void {
     if (event.stream === SEATS_STREAM) {
-      const change = decodeEvent<SeatLimitChosen>(seatsDecider, event);
-      this.#seatLimit = seatsDecider.evolve(this.#seatLimit, change);
+      this.#seatLimit = evolve(seatsDecider, this.#seatLimit, event);
       return;
     }
     const domain = streamId(event, 'mail-domain');
     if (domain !== null) {
       const before = this.#domains.get(domain);
-      const change = decodeEvent<MailDomainEvent>(mailDomainDecider, event);
-      const state = mailDomainDecider.evolve(before?.state ?? mailDomainDecider.zero, change);
+      const state = evolve(mailDomainDecider, before?.state ?? mailDomainDecider.zero, event);
       this.#domains.set(domain, { state, sinceMs: before?.sinceMs ?? event.atMs });
       this.#domainOwners = null;
       return;

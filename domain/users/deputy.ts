@@ -4,13 +4,15 @@
  * Stream `deputy/<address>` of the absent one, canonical and in lower case. Who appointed the deputy, and why, stands in the
  * event's envelope.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 export const deputyStream = (address: string): string => `deputy/${addressKey(address)}`;
 
 /** Longer than any leave that ends by itself; what lasts for ever is a matter of the mail server. */
-const LASTS_MS_MAX = 400 * 86_400_000;
+const LASTS_MS_MAX = 400 * DAY_MS;
 
 export interface Deputyship {
   /** Of the absent one. */

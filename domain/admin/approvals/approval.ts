@@ -7,12 +7,13 @@
 
 import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type GuardedAct, mayApprove } from './guarded-acts.ts';
 
 export const approvalStream = (approvalId: string): string => `approval/${approvalId}`;
 
 /** Someone who approves is there on a working day: asked on a Friday, it lasts until Monday evening. */
-export const REQUEST_LASTS_MS = 4 * 86_400_000;
+export const REQUEST_LASTS_MS = 4 * DAY_MS;
 
 interface RequestFacts {
   readonly approvalId: string;

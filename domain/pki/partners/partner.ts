@@ -9,6 +9,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 /** One stream for all spellings that reach the same person; a whole domain has one of its own, without `@`. */
 export const partnerStream = (target: string): string => `partner/${addressKey(target)}`;
@@ -133,7 +134,7 @@ const CAPABILITIES_MAX = 64;
  * A new announcement replaces an old one at once when the old one is older than this. Before, only what both hold
  * counts: someone with two mail programs sends two lists in turn, reads with either, and must not fill the log.
  */
-const SETTLED_AFTER_MS = 7 * 86_400_000;
+const SETTLED_AFTER_MS = 7 * DAY_MS;
 
 function decide(command: PartnerCommand, partner: Partner): Decision<PartnerEvent, PartnerRefusal> {
   if (command.type === 'ErasePartner')

@@ -1,6 +1,11 @@
 /** Certificates that somebody else made for a request of ours: which of them answers it, and which stand above. */
+import type { Draft } from '#consensus/event-log.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 /** `request`: PKCS#10, DER; it holds the SubjectPublicKeyInfo as it stands. */
 export const isAnswerTo = (request: Base64Url, { spki }: X509Certificate): boolean =>
@@ -16,4 +21,21 @@ export function chainAbove(own: X509Certificate, others: readonly X509Certificat
     last = issuer;
   }
   return chain;
+}
+
+/** Appends an import event for each certificate that the log does not have yet. `keyId` is the private key of `own`. */
+export async function addImportDrafts(
+  ledger: Pick<LedgerPort, 'readStream'>,
+  drafts: Draft[],
+  { own, above, keyId }: { own: X509Certificate; above: readonly X509Certificate[]; keyId: string },
+  meta: CommandMeta,
+): Promise<void> {
+  for (const certificate of [own, ...above]) {
+    const stream = certificateStream(certificate.sha256);
+    if ((await ledger.readStream(stream)).length > 0) continue;
+    const facts = factsOfCertificate(certificate, certificate === own ? keyId : null);
+    // The operator who chose the CA vouches for what it issues.
+    const imported = { type: 'CertificateImported', origin: 'operator', ...facts, at: meta.atMs } as const;
+    drafts.push(draftOf(certificateDecider, stream, imported, meta, drafts.length));
+  }
 }

@@ -4,10 +4,12 @@
  *
  * Whatever the answer is, the log has it, so that any gateway can go on where this one ended.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import {
@@ -21,11 +23,17 @@ import {
 import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { appendSurely, type CommandMeta, draftOf, execute } from '#node/storage/ledger/execute.ts';
+import {
+  appendSurely,
+  type CommandMeta,
+  draftOf,
+  execute,
+  loadState,
+  stepOf,
+} from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { chainAbove, isAnswerTo } from './answer-to-request.ts';
+import { addImportDrafts, chainAbove, isAnswerTo } from './answer-to-request.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { betterEquipment } from './certified-keys.ts';
 import type { ConnectorPorts } from './connectors/connector.ts';
@@ -57,8 +65,8 @@ type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
 
 const FAILED_MIN_MS = 60_000;
 const FAILED_MAX_MS = 3_600_000; // Back within the hour after the issuer is.
-const LATER_MAX_MS = 86_400_000;
-const PATIENCE_MAX_MS = 30 * 86_400_000; // A server may write any time.
+const LATER_MAX_MS = DAY_MS;
+const PATIENCE_MAX_MS = 30 * DAY_MS; // A server may write any time.
 
 export async function askIssuer(
   ports: IssuerPorts,
@@ -88,10 +96,7 @@ export async function askIssuer(
   });
   const at = ports.nowMs();
   const tell = (command: ExternalRequestCommand) =>
-    execute(ports.ledger, externalRequestDecider, stream, command, {
-      ...meta,
-      requestId: `${meta.requestId}|answer`,
-    });
+    execute(ports.ledger, externalRequestDecider, stream, command, stepOf(meta, 'answer'));
   const refused = async (why: string): Promise<IssuerEnd> => {
     await tell({ type: 'RefuseExternalRequest', why, at });
     return { kind: 'refused', why };
@@ -137,7 +142,7 @@ async function begin(
 ): Promise<Waiting | { readonly refusal: PersonRefusal | 'not-our-domain' }> {
   const { address, name, keepsRefusedKey } = person;
   const { url } = issuer;
-  const own = { ...meta, requestId: `${meta.requestId}|request` };
+  const own = stepOf(meta, 'request');
   const stream = externalRequestStream(address);
   const stored = await ports.ledger.readStream(stream);
   const before = foldStream(externalRequestDecider, stored);
@@ -170,7 +175,7 @@ async function renewable(
   address: string,
 ): Promise<X509Certificate | null> {
   if (sha256 === null) return null;
-  const known = foldStream(certificateDecider, await ledger.readStream(certificateStream(sha256)));
+  const known = await loadState(ledger, certificateDecider, certificateStream(sha256));
   if (known.status !== 'known') return null; // Revoked: nothing to renew.
   const certificate = readCertificate(fromBase64Url(known.facts.der));
   const [name, ...others] = certificate.extensions.subjectAltName;
@@ -183,7 +188,7 @@ async function putToUse(ports: IssuerPorts, address: string, meta: CommandMeta):
   const smime = betterEquipment(ports.models, address, meta.atMs);
   if (!smime) return;
   const command = { type: 'EquipWithSmime', smime, at: meta.atMs } as const;
-  const own = { ...meta, requestId: `${meta.requestId}|use` };
+  const own = stepOf(meta, 'use');
   await execute(ports.ledger, personDecider, personStream(address), command, own);
 }
 
@@ -220,20 +225,13 @@ async function recordIssued(
   { address, keyId }: { readonly address: string; readonly keyId: string },
   given: CommandMeta,
 ): Promise<void> {
-  const meta = { ...given, requestId: `${given.requestId}|issued` };
+  const meta = stepOf(given, 'issued');
   const at = meta.atMs;
   const stream = externalRequestStream(address);
   const { length: version } = await ledger.readStream(stream);
   const { sha256: certificate, notAfterMs: notAfter } = own;
   const answered = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
   const drafts = [draftOf(externalRequestDecider, stream, answered, meta, 0)];
-  for (const one of [own, ...above]) {
-    const place = certificateStream(one.sha256);
-    if ((await ledger.readStream(place)).length > 0) continue; // Known already.
-    const facts = factsOfCertificate(one, one === own ? keyId : null);
-    // Whoever chose the issuer vouches for what it issues.
-    const imported = { type: 'CertificateImported', origin: 'operator', ...facts, at } as const;
-    drafts.push(draftOf(certificateDecider, place, imported, meta, drafts.length));
-  }
+  await addImportDrafts(ledger, drafts, { own, above, keyId }, meta);
   await appendSurely(ledger, drafts, { stream, version });
 }

@@ -11,6 +11,7 @@ import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import type { AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
+import { stepOf } from '#node/storage/ledger/execute.ts';
 import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type InstallResult, installAuthority, requestAuthority } from './company-root.ts';
@@ -67,7 +68,7 @@ export function certificateAuthority(ports: CaPorts, settings: CaSettings): Cert
       const key = addressKey(request.address);
       const same = underWay.get(key);
       if (same) return same;
-      const running = ensureAuthority(ports, settings, { ...meta, requestId: `${meta.requestId}|authority` })
+      const running = ensureAuthority(ports, settings, stepOf(meta, 'authority'))
         .then(async (root) => (await issuerFor(ports, 'people')) ?? root)
         .then((authority) => enrolPerson(ports, settings, authority, request, meta))
         .finally(() => underWay.delete(key));

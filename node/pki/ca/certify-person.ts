@@ -1,7 +1,7 @@
 /** Keys and certificates for a person by the profile of the mail domain, with the events that record them. */
+
 import type { Draft } from '#consensus/event-log.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { domainOfKeys, domainSignerAddress } from '#domain/users/domain-keys.ts';
@@ -9,7 +9,7 @@ import type { CertifiedKey, SmimeEquipment } from '#domain/users/person.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, draftOf, loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { generateKey } from './generate-key.ts';
 import { addressesOfIssuer, authoritySigner, type OwnAuthority } from './own-authority.ts';
@@ -142,7 +142,7 @@ async function recordedKey(
   { ledger }: CaPorts,
   keyId: string,
 ): Promise<{ keyId: string; publicKey: Uint8Array }> {
-  const key = foldStream(keyRecordDecider, await ledger.readStream(keyStream(keyId)));
+  const key = await loadState(ledger, keyRecordDecider, keyStream(keyId));
   if (key.status === 'absent') throw new Error(`no key ${keyId} in the log`);
   return { keyId, publicKey: fromBase64Url(key.facts.publicKey) };
 }

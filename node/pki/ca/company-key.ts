@@ -4,6 +4,7 @@
  *
  * It names no address, since nobody writes to it, and it does not end: partners trust it by hand.
  */
+
 import { randomUUID } from 'node:crypto';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -14,7 +15,14 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { appendSurely, type CommandMeta, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
+import {
+  appendSurely,
+  type CommandMeta,
+  draftOf,
+  errorCode,
+  loadState,
+  stepOf,
+} from '#node/storage/ledger/execute.ts';
 import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { readAuthority } from './own-authority.ts';
@@ -35,7 +43,7 @@ export async function companyCertifier(
   for (;;) {
     const stored = await ports.ledger.readStream(COMPANY_KEY_STREAM);
     const present = foldStream(companyKeyDecider, stored);
-    const key = present && foldStream(keyRecordDecider, await ports.ledger.readStream(keyStream(present)));
+    const key = present && (await loadState(ports.ledger, keyRecordDecider, keyStream(present)));
     if (key && key.status === 'active') {
       const { keyId, publicKey } = key.facts;
       return { keyId, publicKey: fromBase64Url(publicKey), keys: ports.keys };
@@ -72,7 +80,7 @@ async function make(ports: CompanyKeyPorts, meta: CommandMeta, version: number):
     at: meta.atMs,
   };
   const chosen = { type: 'CompanyKeyChosen', keyId, at: meta.atMs } as const;
-  const own = { ...meta, requestId: `${meta.requestId}|company-key` };
+  const own = stepOf(meta, 'company-key');
   const drafts = [
     draftOf(companyKeyDecider, COMPANY_KEY_STREAM, chosen, own, 0),
     draftOf(keyRecordDecider, place.stream, generated, own, 1),

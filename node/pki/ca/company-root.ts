@@ -2,11 +2,10 @@
  * An authority for people's certificates below a root that is not ours: its request goes out, is signed elsewhere, and the
  * certificate comes in with those above it.
  */
+
 import { createPublicKey } from 'node:crypto';
-import type { Draft } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
-import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
   type AuthorityRequest,
   ISSUING_STREAM,
@@ -15,13 +14,12 @@ import {
 } from '#domain/pki/certificates/issuing.ts';
 import { breachesOfOtherIssuer } from '#node/formats/crypto/x509/authority-profile.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
 import { schemeForKey } from '#node/formats/crypto/x509/issuer-scheme.ts';
-import { appendSurely, type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
-import { chainAbove, isAnswerTo } from './answer-to-request.ts';
+import { appendSurely, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
+import { addImportDrafts, chainAbove, isAnswerTo } from './answer-to-request.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { ensureAuthority, nameBelow } from './create-issuing.ts';
 import { generateKey } from './generate-key.ts';
@@ -34,7 +32,7 @@ export async function requestAuthority(
   settings: CaSettings,
   meta: CommandMeta,
 ): Promise<AuthorityRequest> {
-  const root = await ensureAuthority(ports, settings, { ...meta, requestId: `${meta.requestId}|root` });
+  const root = await ensureAuthority(ports, settings, stepOf(meta, 'root'));
   const { state, version } = await readIssuing(ports);
   const number = nextAuthorityNumber(state, 'people');
   const authorityId = `people-${number}`;
@@ -97,29 +95,13 @@ export async function installAuthority(
     crlUrl: listAddress(settings.crlUrl, authorityId),
   };
   const at = meta.atMs;
-  const drafts: Draft[] = [
-    draftOf(
-      issuingDecider,
-      ISSUING_STREAM,
-      { type: 'IssuingAuthorityChosen', purpose, authorityId, at },
-      meta,
-      0,
-    ),
-    draftOf(
-      authorityDecider,
-      authorityStream(authorityId),
-      { type: 'AuthorityCreated', ...facts, at },
-      meta,
-      1,
-    ),
+  const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at } as const;
+  const created = { type: 'AuthorityCreated', ...facts, at } as const;
+  const drafts = [
+    draftOf(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
+    draftOf(authorityDecider, authorityStream(authorityId), created, meta, 1),
   ];
-  for (const certificate of [own, ...above]) {
-    const stream = certificateStream(certificate.sha256);
-    if ((await ports.ledger.readStream(stream)).length > 0) continue; // Known already.
-    const known = factsOfCertificate(certificate, certificate === own ? keyId : null);
-    const imported = { type: 'CertificateImported', origin: 'operator', ...known, at } as const;
-    drafts.push(draftOf(certificateDecider, stream, imported, meta, drafts.length));
-  }
+  await addImportDrafts(ports.ledger, drafts, { own, above, keyId }, meta);
   await appendSurely(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
   return { kind: 'done', authorityId };
 }

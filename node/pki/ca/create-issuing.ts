@@ -4,6 +4,7 @@
  * One for people's certificates and one for those of the gateway's own servers, since the baseline rules allow no authority
  * for both (S/MIME BR §7.1.2.2 g). With both of them nothing needs the root's private key from day to day.
  */
+
 import type { Draft } from '#consensus/event-log.ts';
 import {
   type AuthorityPurpose,
@@ -19,7 +20,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { AuthorityName } from '#node/formats/crypto/x509/issue-authority.ts';
-import { appendSurely, type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
+import { appendSurely, type CommandMeta, errorCode, stepOf } from '#node/storage/ledger/execute.ts';
 import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type MadeAuthority, makeRoot, makeSubordinate, type Parent } from './make-authority.ts';
@@ -65,7 +66,7 @@ export async function createIssuing(
   purpose: AuthorityPurpose,
   meta: CommandMeta,
 ): Promise<readonly string[]> {
-  const root = await ensureAuthority(ports, settings, { ...meta, requestId: `${meta.requestId}|root` });
+  const root = await ensureAuthority(ports, settings, stepOf(meta, 'root'));
   const { state, version } = await readIssuing(ports);
   const parent = { ...root, sign: authoritySigner(ports, root) };
   // The other one comes along the first time, so that the root has nothing left to do.

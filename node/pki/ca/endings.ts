@@ -4,7 +4,9 @@
  *
  * A certificate that another one follows for each of its addresses is none of them: its end changes nothing.
  */
+
 import { X509Certificate as NodeCertificate } from 'node:crypto';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
@@ -37,7 +39,7 @@ export interface EndingParts extends Pick<ProcessContext, 'settings' | 'layout'>
   readonly models: ReadModels;
 }
 
-const ENDED_MS = 30 * 86_400_000; // What has ended longer ago nobody misses.
+const ENDED_MS = 30 * DAY_MS; // What has ended longer ago nobody misses.
 
 /** The first to end first; of partners only what ends until `partnersUntilMs`. */
 export function endingsOf(parts: EndingParts, nowMs: number, partnersUntilMs: number): EndingRow[] {
@@ -162,13 +164,13 @@ const WARN_DAYS: Partial<Record<EndingRow['what'], number>> = {
 export function needingYou(rows: readonly EndingRow[], nowMs: number): EndingRow[] {
   return rows.filter(({ what, endsAtMs }) => {
     const days = WARN_DAYS[what];
-    return days !== undefined && endsAtMs < nowMs + days * 86_400_000;
+    return days !== undefined && endsAtMs < nowMs + days * DAY_MS;
   });
 }
 
 /** The lists last a week, so they always end soon. That is no news until their renewal is overdue. */
 export function isRoutine({ what, endsAtMs }: Pick<EndingRow, 'what' | 'endsAtMs'>, nowMs: number): boolean {
-  return what === 'own-list' && endsAtMs >= nowMs + (WARN_DAYS[what] ?? 0) * 86_400_000;
+  return what === 'own-list' && endsAtMs >= nowMs + (WARN_DAYS[what] ?? 0) * DAY_MS;
 }
 
 /** For the alarm: the one that ends first, and how many there are. */

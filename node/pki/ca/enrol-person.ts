@@ -4,6 +4,7 @@
  * The batch expects the person's stream at the version that was read, so whoever comes second (a mail on another
  * gateway, an operator's click) finds what the first one made. What was made in vain was never recorded and is gone.
  */
+
 import type { Draft } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { foldStream, type Instant } from '#domain/kernel/decider.ts';
@@ -19,13 +20,7 @@ import {
   personStream,
   type SmimeEquipment,
 } from '#domain/users/person.ts';
-import {
-  appendSurely,
-  type CommandMeta,
-  draftOf,
-  errorCode,
-  RETRIES_MAX,
-} from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, draftOf, loadState, stepOf, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type CertifiedPerson, certifyPerson } from './certify-person.ts';
 import { hasPostQuantum, isCompromised, isStillGood } from './equipment.ts';
@@ -61,10 +56,7 @@ export async function enrolPerson(
   meta: CommandMeta,
 ): Promise<EnrolResult> {
   const address = addressKey(spelled);
-  const domain = foldStream(
-    mailDomainDecider,
-    await ports.ledger.readStream(mailDomainStream(domainOf(address))),
-  );
+  const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(domainOf(address)));
   if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
   const { language } = domain.settings;
   const profile = await profileFor(ports, settings, domain.domain, domain.settings);
@@ -81,15 +73,12 @@ export async function enrolPerson(
     const enrolled = personDecider.decide(enrol, person);
     if (enrolled.kind === 'refused') return enrolled;
     // One request may come again at the next renewal: its events of then are others.
-    const batchMeta = { ...meta, requestId: `${meta.requestId}|${version}` };
+    const batchMeta = stepOf(meta, version);
     const keys = anew?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
     made ??= await certifyPerson(ports, { authority, profile, ocspUrl, address, keys, present }, batchMeta);
     const drafts = await draftsFor(ports, made, person, enrolled.events, address, batchMeta);
-    try {
-      await appendSurely(ports.ledger, drafts, { stream: personStream(address), version });
-    } catch (error) {
-      if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
+    if (!(await tryAppend(ports.ledger, drafts, { stream: personStream(address), version }, attempt))) {
       if (present) made = null; // What it was made to stand beside may be another by now.
       continue;
     }
@@ -128,7 +117,7 @@ async function draftsFor(
  * its certificate does.
  */
 async function retirement(ports: CaPorts, keyId: string, meta: CommandMeta, index: number): Promise<Draft[]> {
-  const key = foldStream(keyRecordDecider, await ports.ledger.readStream(keyStream(keyId)));
+  const key = await loadState(ports.ledger, keyRecordDecider, keyStream(keyId));
   if (key.status !== 'absent' && isImported(key.facts)) return [];
   const decision = keyRecordDecider.decide({ type: 'RetireKey', at: meta.atMs }, key);
   if (decision.kind === 'refused') return []; // Revoked already.

@@ -5,25 +5,22 @@
  * Whoever comes second (a mail on another gateway) finds the key of the first one; what was made in vain was never
  * recorded and is gone.
  */
+
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { KeyEvent } from '#domain/pki/keys/key-record.ts';
 import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type PersonEvent, type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
 import { certifiedKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
-import {
-  appendSurely,
-  type CommandMeta,
-  draftOf,
-  errorCode,
-  RETRIES_MAX,
-} from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, draftOf, errorCode, loadState, tryAppend } from '#node/storage/ledger/execute.ts';
 import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
 import { renewOneOpenPgp, VALIDITY_MS } from './renew-one-openpgp.ts';
 
-const RENEW_BEFORE_MS = 30 * 86_400_000; // Partners get the next key while the old one still works.
+const RENEW_BEFORE_MS = 30 * DAY_MS; // Partners get the next key while the old one still works.
 
 export type EquipResult =
   | { readonly kind: 'done'; readonly fingerprint: string }
@@ -47,8 +44,7 @@ export async function equipOpenPgp(
     const person = foldStream(personDecider, stored);
     const present = person.status === 'enrolled' ? person.openPgp : null;
     const lasts = (present?.notAfter ?? Infinity) > meta.atMs + RENEW_BEFORE_MS;
-    const key =
-      present && foldStream(keyRecordDecider, await ports.ledger.readStream(keyStream(present.keyId)));
+    const key = present && (await loadState(ports.ledger, keyRecordDecider, keyStream(present.keyId)));
     // A revoked key stays with its person until there is another one.
     if (present && key?.status === 'active') {
       if (lasts) return { kind: 'done', fingerprint: present.fingerprint };
@@ -81,21 +77,17 @@ export async function equipOpenPgp(
     const publicKey = company
       ? await certifiedKey(made.publicKey, company, 'public', meta.atMs)
       : made.publicKey;
-    const decision = keyRecordDecider.decide(
-      {
-        type: 'RecordGeneratedKey',
-        keyId,
-        technology: 'openpgp',
-        usage: 'both',
-        owner: { kind: 'person', address },
-        publicKey: toBase64Url(publicKey),
-        fingerprint: made.fingerprint,
-        secret: recordSecret(made.secret),
-        at: meta.atMs,
-      },
-      keyRecordDecider.zero,
-    );
-    if (decision.kind === 'refused') throw new Error('a new key was refused');
+    const generated: KeyEvent = {
+      type: 'KeyGenerated',
+      keyId,
+      technology: 'openpgp',
+      usage: 'both',
+      owner: { kind: 'person', address },
+      publicKey: toBase64Url(publicKey),
+      fingerprint: made.fingerprint,
+      secret: recordSecret(made.secret),
+      at: meta.atMs,
+    };
     const notAfter = meta.atMs + VALIDITY_MS;
     const equipped: PersonEvent = {
       type: 'PersonEquippedWithOpenPgp',
@@ -105,15 +97,9 @@ export async function equipOpenPgp(
     const personEvents = [...enrolled.events, equipped];
     const drafts = [
       ...personEvents.map((event, i) => draftOf(personDecider, personStream(address), event, meta, i)),
-      ...decision.events.map((event, i) =>
-        draftOf(keyRecordDecider, place.stream, event, meta, personEvents.length + i),
-      ),
+      draftOf(keyRecordDecider, place.stream, generated, meta, personEvents.length),
     ];
-    try {
-      await appendSurely(ports.ledger, drafts, { stream: personStream(address), version: stored.length });
-    } catch (error) {
-      if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
-    }
+    await tryAppend(ports.ledger, drafts, { stream: personStream(address), version: stored.length }, attempt);
     // The next round finds it, or another one's.
   }
 }

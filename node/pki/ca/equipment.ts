@@ -2,7 +2,8 @@
  * Whether what a person has is still good: keys active, certificates not revoked, and not about to end.
  */
 
-import { foldStream, type Instant } from '#domain/kernel/decider.ts';
+import type { Instant } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
   type Certificate,
   type CertificateFacts,
@@ -12,11 +13,12 @@ import {
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import type { CertifiedKey, SmimeEquipment } from '#domain/users/person.ts';
 import { BACKDATE_MS } from '#node/formats/crypto/x509/certificate-content.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { readAuthority } from './own-authority.ts';
 
 /** A month: a partner's cached certificate is replaced before it ends. */
-export const RENEW_BEFORE_MS = 30 * 86_400_000;
+export const RENEW_BEFORE_MS = 30 * DAY_MS;
 
 type Known = Exclude<Certificate, { status: 'absent' }>;
 
@@ -63,8 +65,8 @@ async function isGood(
   issuedBefore: Instant,
   until: Instant = 0,
 ): Promise<boolean> {
-  const key = foldStream(keyRecordDecider, await ledger.readStream(keyStream(keyId)));
-  const issued = foldStream(certificateDecider, await ledger.readStream(certificateStream(certificate)));
+  const key = await loadState(ledger, keyRecordDecider, keyStream(keyId));
+  const issued = await loadState(ledger, certificateDecider, certificateStream(certificate));
   if (key.status !== 'active' || issued.status !== 'known') return false;
   if (issuedAt(issued.facts) < issuedBefore || issued.facts.notAfter < until) return false;
   if (await isIssuerRevoked(ledger, issued)) return false;
@@ -75,7 +77,7 @@ async function isIssuerRevoked(ledger: CaPorts['ledger'], { authorityId, facts }
   const issuer = authorityId === null ? null : await readAuthority({ ledger }, authorityId);
   if (!issuer) return false;
   const stream = certificateStream(issuer.facts.sha256);
-  const state = foldStream(certificateDecider, await ledger.readStream(stream));
+  const state = await loadState(ledger, certificateDecider, stream);
   return state.status !== 'absent' && isOutlived(facts, state);
 }
 
@@ -86,7 +88,7 @@ export async function isCompromised(
 ): Promise<boolean> {
   const revocations = await Promise.all(
     [signature, encryption].map(async ({ certificate }) => {
-      const state = foldStream(certificateDecider, await ledger.readStream(certificateStream(certificate)));
+      const state = await loadState(ledger, certificateDecider, certificateStream(certificate));
       return state.status === 'revoked' ? state.revocation?.reason : undefined;
     }),
   );

@@ -2,10 +2,12 @@
  * Gets certificates from external issuers without anybody asking: for people who sign already, and before the old one ends.
  * No mail waits for it. On one gateway at a time.
  */
+
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type ExternalIssuer, issuerOfAddress } from '#domain/pki/certificates/external-issuers.ts';
 import { type ExternalRequest, seenBy } from '#domain/pki/certificates/external-request.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
@@ -16,7 +18,7 @@ import type { CaSettings } from './ca-ports.ts';
 import { RENEW_BEFORE_MS } from './equipment.ts';
 
 const POLL_MS = 10_000; // Whoever signs the first mail by our own authority has the other certificate for the next one.
-const REFUSED_AGAIN_MS = 86_400_000; // Somebody may have entered the person in a directory meanwhile.
+const REFUSED_AGAIN_MS = DAY_MS; // Somebody may have entered the person in a directory meanwhile.
 
 export interface ExternalCertificatesOptions {
   readonly ports: IssuerPorts;

@@ -2,10 +2,10 @@
  * Makes a private key in the `keys` process and prepares the event that records it: with its sealed secret, or, where operators have
  * chosen so, with its place in a hardware security module.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { Draft } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import {
   type KeyFacts,
   type KeyOwner,
@@ -23,7 +23,7 @@ import {
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
-import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, draftOf, loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 
 export interface KeyToRecord {
@@ -39,7 +39,7 @@ type MadeKey = Pick<KeyFacts, 'keyId' | 'secret' | 'resident'> & { readonly publ
 const IN_MODULES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
 
 export const readKeyResidence = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyResidence> =>
-  foldStream(keyResidenceDecider, await ledger.readStream(KEY_RESIDENCE_STREAM));
+  await loadState(ledger, keyResidenceDecider, KEY_RESIDENCE_STREAM);
 
 export async function generateKey(
   ports: Pick<CaPorts, 'keys' | 'ledger'>,

@@ -1,6 +1,5 @@
 /** The profile that a mail domain's people get certificates by. */
 
-import { foldStream } from '#domain/kernel/decider.ts';
 import {
   ALL_DOMAINS,
   type CertificateProfile,
@@ -12,6 +11,7 @@ import {
 import { separatesKeys } from '#domain/pki/keys/key-residence.ts';
 import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { readKeyResidence } from './generate-key.ts';
 
@@ -76,7 +76,7 @@ async function profileOf(
   domain: string,
 ): Promise<CertificateProfile | null> {
   for (const name of [domain, ALL_DOMAINS]) {
-    const profile = foldStream(certificateProfileDecider, await ledger.readStream(profileStream(name)));
+    const profile = await loadState(ledger, certificateProfileDecider, profileStream(name));
     if (profile) return profile;
   }
   return null;

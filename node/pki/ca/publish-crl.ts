@@ -1,6 +1,7 @@
 /**
  * Issues the CRLs of our own authorities when they are due: after a revocation, and before the last one ends.
  */
+
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
@@ -11,13 +12,7 @@ import {
   nextCrlNumber,
 } from '#domain/pki/certificates/authority.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import {
-  appendSurely,
-  type CommandMeta,
-  draftOf,
-  errorCode,
-  RETRIES_MAX,
-} from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, draftOf, errorCode, stepOf, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { authoritySigner, readAuthority, readIssuing } from './own-authority.ts';
 
@@ -86,13 +81,8 @@ export async function ensureCrl(
         ? { der: toBase64Url(der) }
         : { signature: toBase64Url(signature), revokedCount: countRevoked(own.state) };
     const issued = { number, thisUpdate, nextUpdate, ...content, at: meta.atMs };
-    const numbered = { ...meta, requestId: `${meta.requestId}|crl|${authorityId}|${number}` };
+    const numbered = stepOf(meta, `crl|${authorityId}|${number}`);
     const draft = draftOf(authorityDecider, stream, { type: 'CrlIssued', ...issued }, numbered, 0);
-    try {
-      await appendSurely(ports.ledger, [draft], { stream, version: own.version });
-      return true;
-    } catch (error) {
-      if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
-    }
+    if (await tryAppend(ports.ledger, [draft], { stream, version: own.version }, attempt)) return true;
   }
 }

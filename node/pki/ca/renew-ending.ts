@@ -2,10 +2,12 @@
  * Automatic renewal: users' certificates and OpenPGP keys (also of users who send nothing, because partners encrypt to them)
  * and the issuing CAs.
  */
+
 import { randomUUID } from 'node:crypto';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import { type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, errorCode, stepOf } from '#node/storage/ledger/execute.ts';
 import { isLogAway } from '#node/storage/ledger/log-away.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
@@ -35,7 +37,7 @@ export async function renewOpenPgpKeys(
     if (openPgp === null || (openPgp.notAfter ?? Infinity) > meta.atMs + OPENPGP_RENEW_BEFORE_MS) continue;
     const key = models.ownKeys.get(openPgp.keyId);
     if (key?.status !== 'active' || isImported(key.facts) || !models.people.domainOf(address)) continue;
-    const own = { ...meta, requestId: `${meta.requestId}|${address}` };
+    const own = stepOf(meta, address);
     try {
       if (await renewOneOpenPgp(ports, [openPgp.keyId], own)) renewed += 1;
     } catch (error) {
@@ -49,7 +51,7 @@ export async function renewOpenPgpKeys(
 /** In one go, every hour: ten thousand people whose certificates end on one day are done within a day. */
 const PEOPLE_MAX = 500;
 /** Longer than a person's certificate lasts: none is cut short by the end of its authority. */
-const AUTHORITY_BEFORE_MS = 855 * 86_400_000;
+const AUTHORITY_BEFORE_MS = 855 * DAY_MS;
 
 /**
  * Gives how many people have new certificates. One who gets none holds up nobody. Whose profile wants keys that withstand

@@ -5,10 +5,12 @@
  * The renewed key has a record of its own, which holds the earlier subkeys, too; the record before it is retired. So each
  * gateway finds the new secret by the id that comes with the new public key.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { Draft } from '#consensus/event-log.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
   importSubject,
   isImported,
@@ -26,16 +28,10 @@ import {
   keyWithSubkey,
   prolongedKey,
 } from '#node/formats/crypto/openpgp/lazy-keys.ts';
-import {
-  appendSurely,
-  type CommandMeta,
-  draftOf,
-  errorCode,
-  RETRIES_MAX,
-} from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, draftOf, loadState, tryAppend } from '#node/storage/ledger/execute.ts';
 import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
 
-export const VALIDITY_MS = 2 * 365 * 86_400_000; // As long as a certificate of the own CA.
+export const VALIDITY_MS = 2 * 365 * DAY_MS; // As long as a certificate of the own CA.
 
 /**
  * `keyIds`: its records, one for each of its owners. False when it is retired or revoked meanwhile, so that there is nothing to
@@ -54,22 +50,11 @@ export async function renewOneOpenPgp(
     });
     const [first] = present;
     if (!first) return false;
-    const drafts = await renewal(
-      ports,
-      first.facts,
-      present.map(({ facts }) => facts),
-      meta,
-    );
-    try {
-      // A revocation, or another gateway that renews it, is in the same stream.
-      await appendSurely(ports.ledger, drafts, {
-        stream: keyStream(first.facts.keyId),
-        version: first.version,
-      });
-      return true;
-    } catch (error) {
-      if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
-    }
+    const records = present.map(({ facts }) => facts);
+    const drafts = await renewal(ports, first.facts, records, meta);
+    // A revocation, or a renewal by another gateway, is recorded in the same stream.
+    const expect = { stream: keyStream(first.facts.keyId), version: first.version };
+    if (await tryAppend(ports.ledger, drafts, expect, attempt)) return true;
   }
 }
 
@@ -125,7 +110,7 @@ async function equipment(
 ): Promise<{ readonly address: string; readonly event: PersonEvent } | null> {
   if (owner.kind !== 'person') return null;
   const { address } = owner;
-  const person = foldStream(personDecider, await ledger.readStream(personStream(address)));
+  const person = await loadState(ledger, personDecider, personStream(address));
   if (person.status !== 'enrolled' || person.openPgp?.keyId !== before) return null;
   const openPgp = { ...person.openPgp, keyId, notAfter };
   return { address, event: { type: 'PersonEquippedWithOpenPgp', openPgp, at } };

@@ -5,14 +5,15 @@
  * All in one append. The authorities below the old root are revoked, so that everybody gets new certificates at the next need;
  * private keys of people stay, so that what was encrypted to them still opens.
  */
+
 import type { Draft } from '#consensus/event-log.ts';
-import { type Decider, foldStream } from '#domain/kernel/decider.ts';
+import type { Decider } from '#domain/kernel/decider.ts';
 import { authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { appendSurely, type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
+import { appendSurely, type CommandMeta, draftOf, loadState, stepOf } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { subordinate } from './create-issuing.ts';
 import { makeRoot } from './make-authority.ts';
@@ -48,7 +49,7 @@ export async function replaceRoot(
     stream: string,
     command: C,
   ): Promise<void> {
-    const decision = decider.decide(command, foldStream(decider, await ledger.readStream(stream)));
+    const decision = decider.decide(command, await loadState(ledger, decider, stream));
     for (const event of decision.kind === 'accepted' ? decision.events : [])
       drafts.push(draftOf(decider, stream, event, meta, drafts.length));
   }
@@ -60,8 +61,8 @@ export async function replaceRoot(
   const revoke = { type: 'RevokeCertificate', reason: 'superseded', at } as const;
   for (const sha256 of issued) await add(certificateDecider, certificateStream(sha256), revoke);
   // It bears the name of the root, and is made anew when it is needed.
-  const companyKey = foldStream(companyKeyDecider, await ledger.readStream(COMPANY_KEY_STREAM));
+  const companyKey = await loadState(ledger, companyKeyDecider, COMPANY_KEY_STREAM);
   if (companyKey !== null) await add(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
   await appendSurely(ledger, drafts, { stream: authorityStream(ROOT_AUTHORITY_ID), version: old.version });
-  await ensureCrls(ports, { ...meta, requestId: `${meta.requestId}|lists` });
+  await ensureCrls(ports, stepOf(meta, 'lists'));
 }

@@ -2,9 +2,9 @@
  * A certificate for one of our people from somebody else's authority, by file: the key is made here and never leaves, the
  * request goes out, and the certificate comes in as any other import. Until then the person signs as before.
  */
+
 import { createPublicKey } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
@@ -16,7 +16,7 @@ import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { commonNameOf, mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
 import { schemeForKey } from '#node/formats/crypto/x509/issuer-scheme.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { appendSurely, type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import { appendSurely, type CommandMeta, execute, loadState, stepOf } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { generateKey, type KeyToRecord } from './generate-key.ts';
 import { profileFor } from './profile-in-use.ts';
@@ -62,14 +62,14 @@ export async function makePersonRequest(
 ): Promise<({ readonly kind: 'done' } & PersonRequest) | Extract<PersonRequestResult, { kind: 'refused' }>> {
   const address = addressKey(person.address);
   const name = address.slice(address.lastIndexOf('@') + 1);
-  const domain = foldStream(mailDomainDecider, await ports.ledger.readStream(mailDomainStream(name)));
+  const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(name));
   if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
   const { language } = domain.settings;
   const enrol = { type: 'EnrolPerson', address, name: person.name, language, at: meta.atMs } as const;
   const enrolled = await execute(ports.ledger, personDecider, personStream(address), enrol, meta);
   if (enrolled.kind === 'refused') return enrolled;
   const algorithm = person.algorithm ?? (await profileFor(ports, settings, name, domain.settings)).algorithm;
-  const keyMeta = { ...meta, requestId: `${meta.requestId}|key` };
+  const keyMeta = stepOf(meta, 'key');
   const key = await generateKey(ports, algorithm, { kind: 'person', address }, 'both', keyMeta);
   const publicKey = createPublicKey({ key: Buffer.from(key.publicKey), format: 'der', type: 'spki' });
   const request = await writeCertificateRequest(

@@ -11,13 +11,7 @@ import {
   certificateStream,
   type RevocationReason,
 } from '#domain/pki/certificates/certificate.ts';
-import {
-  appendSurely,
-  type CommandMeta,
-  draftOf,
-  errorCode,
-  RETRIES_MAX,
-} from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, draftOf, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { readAuthority } from './own-authority.ts';
@@ -59,12 +53,7 @@ export async function revokeCertificate(
       );
       expect = { stream: authority, version: own.version };
     }
-    try {
-      await appendSurely(ports.ledger, drafts, expect);
-      return { kind: 'done' };
-    } catch (error) {
-      if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
-    }
+    if (await tryAppend(ports.ledger, drafts, expect, attempt)) return { kind: 'done' };
   }
 }
 
@@ -106,11 +95,6 @@ async function revokePart(
         draftOf(certificateDecider, certificateStream(facts.sha256), revoked, meta, i + 1),
       ),
     ];
-    try {
-      await appendSurely(ports.ledger, drafts, { stream, version: own?.version ?? 0 });
-      return;
-    } catch (error) {
-      if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;
-    }
+    if (await tryAppend(ports.ledger, drafts, { stream, version: own?.version ?? 0 }, attempt)) return;
   }
 }

@@ -4,10 +4,11 @@
  * It is destroyed here only when the file that was saved has been shown to hold it. Meanwhile the root's list must last:
  * it is good for almost a year, and whatever the root did from day to day is done by authorities below it.
  */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { authorityDecider, authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, stepOf } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { createIssuing } from './create-issuing.ts';
 import { type OwnAuthority, readAuthority, readIssuing } from './own-authority.ts';
@@ -61,11 +62,11 @@ export async function removeRootKey(
       ['people', people],
       ['servers', servers],
     ] as const) {
-      const part = { ...meta, requestId: `${meta.requestId}|${purpose}` };
+      const part = stepOf(meta, purpose);
       if (issuer === ROOT_AUTHORITY_ID) await createIssuing(ports, settings, purpose, part);
     }
     await ensureCrls(ports, meta);
-    await ensureCrl(ports, ROOT_AUTHORITY_ID, { ...meta, requestId: `${meta.requestId}|long` }, true);
+    await ensureCrl(ports, ROOT_AUTHORITY_ID, stepOf(meta, 'long'), true);
     const command = { type: 'RemoveAuthorityKey', at: meta.atMs } as const;
     await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
   }
@@ -89,7 +90,7 @@ export async function lendRootKey(
   // First the record: nobody has the key without it.
   await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
   await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, forMs: LENT_MS });
-  await ensureCrls(ports, { ...meta, requestId: `${meta.requestId}|lists` });
+  await ensureCrls(ports, stepOf(meta, 'lists'));
   return { kind: 'done', value: until };
 }
 

@@ -4,8 +4,8 @@
  * Nothing is kept here that is needed to go on: after a restart, or on another gateway, whoever has no new certificate is
  * next. Who fails is tried again ROUNDS_MAX times and then told in the report.
  */
+
 import { randomUUID } from 'node:crypto';
-import { foldStream } from '#domain/kernel/decider.ts';
 import {
   REISSUE_STREAM,
   type Reissue,
@@ -14,7 +14,7 @@ import {
   reissueDecider,
 } from '#domain/pki/certificates/reissue.ts';
 import { keysOf } from '#domain/users/person.ts';
-import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { EnrolledPerson } from '#projections/people.ts';
@@ -65,7 +65,7 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
   }
 
   return async () => {
-    const reissue = foldStream(reissueDecider, await ledger.readStream(REISSUE_STREAM));
+    const reissue = await loadState(ledger, reissueDecider, REISSUE_STREAM);
     if (reissue.status !== 'running') return false;
     if (begunAt !== reissue.begunAt) tries.clear();
     begunAt = reissue.begunAt;

@@ -1,6 +1,7 @@
 /** What a person or a mail domain signs with: what is there and good for long enough, else made at need. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { DomainSigns } from '#domain/policy/plan.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/person.ts';
@@ -16,7 +17,7 @@ export interface SigningKeys {
   readonly openpgp: OwnOpenPgpKey | null;
 }
 
-const RENEW_BEFORE_MS = 30 * 86_400_000; // A month: a partner's cached certificate is replaced before it ends.
+const RENEW_BEFORE_MS = 30 * DAY_MS; // A month: a partner's cached certificate is replaced before it ends.
 
 /** Makes what a person needs to sign, at first need. Resolves when it is in the log and in the read models. */
 export type Equip = (address: string, method: 'smime' | 'openpgp') => Promise<void>;

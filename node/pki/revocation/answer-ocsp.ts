@@ -4,6 +4,7 @@
  *
  * Strangers get an answer about our own only: what the gateway knows of others would tell them who our partners are.
  */
+
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { serialText } from '#node/formats/crypto/x509/certificate.ts';
 import type { CertificateId } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
@@ -14,7 +15,7 @@ import {
   writeOcspRefusal,
   writeOcspResponse,
 } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
-import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { certificateStatus } from './certificate-status.ts';
 import type { LogKnowledge } from './log-knowledge.ts';
@@ -74,8 +75,8 @@ export async function answerOcsp(
   request: Uint8Array,
   asker: 'inside' | 'stranger',
 ): Promise<OcspAnswer> {
-  const question = readable(request);
-  if (!question) return refused('malformed-request');
+  const question = tryParse(() => readOcspRequest(request));
+  if (question instanceof X509Error) return refused('malformed-request');
   const issuers = question.ids.map((id) => ports.issuerOf(id));
   const [first] = issuers;
   if (!first || issuers.some((one) => !one || (asker === 'stranger' && !one.isOwn))) {
@@ -111,13 +112,4 @@ async function certStatus(
   if (revocation) return { kind: 'revoked', atMs: revocation.at, reason: revocation.reason };
   const status = await ports.statusOf(recorded.certificate, issuer);
   return status.kind === 'revoked' ? status : { kind: status.kind };
-}
-
-function readable(request: Uint8Array): ReturnType<typeof readOcspRequest> | null {
-  try {
-    return readOcspRequest(request);
-  } catch (error) {
-    if (error instanceof X509Error) return null;
-    throw error;
-  }
 }

@@ -5,6 +5,7 @@
  * A responder is asked first, since its answer is small and of today; lists are fetched when it is slow or says nothing.
  * Who says "revoked" is believed whatever the others say. Nobody's silence is taken for "good".
  */
+
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
@@ -16,7 +17,7 @@ import {
   signedList,
 } from '#node/formats/crypto/x509/list-verdict.ts';
 import { type CertificatePath, findPath } from '#node/formats/crypto/x509/path-builder.ts';
-import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import type { FetchIssuers } from './fetched-issuers.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';
@@ -220,10 +221,6 @@ export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): Vali
 
 /** Material of strangers: what cannot be read does not help. */
 function readable(der: Uint8Array): X509Certificate[] {
-  try {
-    return [readCertificate(der)];
-  } catch (error) {
-    if (error instanceof X509Error) return [];
-    throw error;
-  }
+  const certificate = tryParse(() => readCertificate(der));
+  return certificate instanceof X509Error ? [] : [certificate];
 }

@@ -2,11 +2,13 @@
  * Certificates of issuers from where a certificate says they are (RFC 5280 §4.2.2.1, caIssuers): one in DER or PEM, or
  * several in a P7C. They are material for a path and never more: whoever sent the certificate chose the address.
  */
+
 import { LRUCache } from 'lru-cache';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
@@ -16,7 +18,7 @@ import { dersIn } from './published-octets.ts';
 const WAIT_MS = 5_000; // A later response is cached for the next question.
 const FETCH_MS = 60_000;
 const BYTES_MAX = 256 * 1024; // A P7C of a bridge with all its cross-certificates.
-const KEPT_MS = 86_400_000; // Authorities are not renewed by the hour.
+const KEPT_MS = DAY_MS; // Authorities are not renewed by the hour.
 const ADDRESSES_MAX = 3;
 const ISSUERS_MAX = 20;
 const REMEMBERED_MAX = 500; // Authorities of all partners; some KB each.
@@ -83,10 +85,6 @@ function isTemporary(url: string, { kind, isNoName, status }: FetchFailure): boo
 }
 
 function authoritiesIn(bytes: Uint8Array): X509Certificate[] {
-  try {
-    return readableCertificates(dersIn(bytes)).filter(isCa).slice(0, ISSUERS_MAX);
-  } catch (error) {
-    if (error instanceof X509Error) return [];
-    throw error;
-  }
+  const found = tryParse(() => readableCertificates(dersIn(bytes)));
+  return found instanceof X509Error ? [] : found.filter(isCa).slice(0, ISSUERS_MAX);
 }

@@ -5,8 +5,9 @@
  * A current one is used while a newer one cannot be fetched, also after a restart (list-folder.ts). A slow download continues in
  * the background.
  */
+
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import type { ListFolder, StoredList } from './list-folder.ts';
@@ -149,10 +150,6 @@ const dueTime = ({ nextUpdateMs }: Crl, fetchedAtMs: number): number =>
 
 /** The list, or what is wrong with the octets. */
 function readable(bytes: Uint8Array): Crl | string {
-  try {
-    return readCrl(dersIn(bytes)[0] ?? bytes);
-  } catch (error) {
-    if (error instanceof X509Error) return `no revocation list: ${error.message}`;
-    throw error;
-  }
+  const crl = tryParse(() => readCrl(dersIn(bytes)[0] ?? bytes));
+  return crl instanceof X509Error ? `no revocation list: ${crl.message}` : crl;
 }

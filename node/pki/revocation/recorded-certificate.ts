@@ -1,8 +1,9 @@
 /** A certificate of the log by its issuer and serial number, with what operators said of it. */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { type Certificate, certificateDecider } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SerialIndex } from './serial-index.ts';
 
@@ -23,7 +24,7 @@ export async function recordedCertificate(
   for (const position of [...certificates.find(serial)].slice(0, SAME_SERIAL_MAX)) {
     const [event] = await ledger.read(position, 1);
     if (!event) continue;
-    const state = foldStream(certificateDecider, await ledger.readStream(event.stream));
+    const state = await loadState(ledger, certificateDecider, event.stream);
     if (state.status === 'absent' || state.facts.serial !== serial) continue;
     const certificate = readCertificate(fromBase64Url(state.facts.der));
     const isIssuers = certificate.issuer.key === issuer.subject.key && certificate.isSignedBy(issuer);

@@ -13,7 +13,7 @@ import { certificateIdOf } from '#node/formats/crypto/x509/ocsp-certificate-id.t
 import { writeOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { type OcspVerdict, ocspVerdict } from '#node/formats/crypto/x509/ocsp-verdict.ts';
-import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
@@ -88,7 +88,7 @@ export function responders(
     if (end.kind !== 'ok') return postpone(end.detail);
     if (end.status !== 200) return postpone(`status ${end.status}`);
     silent.delete(url);
-    const response = readable(end.bytes);
+    const response = tryParse(() => readOcspResponse(end.bytes));
     if (response instanceof X509Error)
       return { kind: 'none', why: `${url}: no OCSP response: ${response.message}` };
     if (typeof response === 'string') {
@@ -120,7 +120,7 @@ export function responders(
     const key = keyOf(certificate, issuer);
     const stored = await folder?.read(key);
     if (!stored || answers.has(key)) return;
-    const response = readable(stored.octets);
+    const response = tryParse(() => readOcspResponse(stored.octets));
     if (response instanceof X509Error || typeof response === 'string') return;
     const id = certificateIdOf(certificate, issuer);
     const verdict = ocspVerdict(response, { id, issuer, nonce: null, atMs: stored.fetchedAtMs });
@@ -159,13 +159,4 @@ export function responders(
       return isUnconditional ? (known.nextUpdateMs ?? 0) : 0;
     },
   };
-}
-
-function readable(bytes: Uint8Array): ReturnType<typeof readOcspResponse> | X509Error {
-  try {
-    return readOcspResponse(bytes);
-  } catch (error) {
-    if (error instanceof X509Error) return error;
-    throw error;
-  }
 }

@@ -18,7 +18,7 @@ import { domainsNamed } from '#node/formats/crypto/x509/domains-named.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
 import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
-import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -298,12 +298,8 @@ function unknownWhenAway(error: Error & { readonly code?: unknown }): Judged {
 const dersOf = (certificates: readonly X509Certificate[]): Uint8Array[] => certificates.map(({ der }) => der);
 
 function readableCertificate(der: Uint8Array): X509Certificate[] {
-  try {
-    return [rememberedCertificate(der)];
-  } catch (error) {
-    if (error instanceof X509Error) return []; // Material of a stranger: what cannot be read does not help the path.
-    throw error;
-  }
+  const certificate = tryParse(() => rememberedCertificate(der));
+  return certificate instanceof X509Error ? [] : [certificate]; // Unreadable input cannot help to build a path.
 }
 
 function keyOf({ leaf, others, usage, atMs, provenAtMs, below }: Question): string {

@@ -10,6 +10,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Verdict } from '#domain/mail/verdict.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
@@ -20,7 +21,7 @@ export const AUTHORITIES_MAX = 50; // More than anybody reads; each is some KB w
 const CERTIFICATE_BYTES_MAX = 4096; // Those of public authorities have below 2 KB.
 const ADDRESSES_MAX = 5; // Examples; how many mails there were is counted.
 const ADDRESS_CHARS_MAX = 320;
-const UNUSED_MS = 90 * 86_400_000; // Who writes once a quarter is still seen.
+const UNUSED_MS = 90 * DAY_MS; // Who writes once a quarter is still seen.
 const SIGNERS_MAX = 2_000; // Partners whose authority is remembered from one mail to the next.
 const WRITE_MS = 500; // Many mails are one write.
 

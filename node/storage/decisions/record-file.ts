@@ -7,11 +7,13 @@
  *
  * A file is named `<ms of its begin>-<random>.sgd`. Only its maker knows the key, for as long as it writes.
  */
+
 import { createCipheriv, createDecipheriv, createSecretKey, randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { deflateRaw, inflateRawSync } from 'node:zlib';
+import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 
 const MAGIC = Buffer.from('SGD1');
@@ -88,13 +90,8 @@ export async function linesOfRecords(
   path: string,
   openBox: (box: Uint8Array) => Promise<Uint8Array>,
 ): Promise<string[]> {
-  let octets: Buffer;
-  try {
-    octets = readFileSync(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
+  const octets = readIfExists(path);
+  if (!octets) return [];
   if (octets.length < HEAD_BYTES || !octets.subarray(0, MAGIC.length).equals(MAGIC)) return [];
   const start = HEAD_BYTES + octets.readUInt16BE(MAGIC.length);
   if (octets.length <= start) return [];

@@ -53,14 +53,40 @@ export async function execute<
     const { events } = decision;
     if (events.length === 0) return { kind: 'done', events, state, version: stored.length };
     const drafts = events.map((event, index) => draftOf(decider, stream, event, meta, index));
-    try {
-      await appendSurely(ledger, drafts, { stream, version: stored.length });
-    } catch (error) {
-      if (errorCode(error) === 'version-conflict' && attempt < RETRIES_MAX) continue;
-      throw error;
-    }
+    if (!(await tryAppend(ledger, drafts, { stream, version: stored.length }, attempt))) continue;
     const after = events.reduce((next, event) => decider.evolve(next, event), state);
     return { kind: 'done', events, state: after, version: stored.length + events.length };
+  }
+}
+
+/** Reads a stream and folds it into its current state. */
+export async function loadState<Command, Event extends { readonly type: string }, State>(
+  ledger: Pick<LedgerPort, 'readStream'>,
+  decider: Decider<Command, Event, State, string>,
+  stream: string,
+): Promise<State> {
+  return foldStream(decider, await ledger.readStream(stream));
+}
+
+/** The metadata for one step of a request. Each step needs its own request id, from which its event ids are derived. */
+export const stepOf = (meta: CommandMeta, step: string | number): CommandMeta => ({
+  ...meta,
+  requestId: `${meta.requestId}|${step}`,
+});
+
+/** Returns false on a version conflict while retries are left: the caller reads the stream and decides again. */
+export async function tryAppend(
+  ledger: Pick<LedgerPort, 'append'>,
+  drafts: readonly Draft[],
+  expect: Expect,
+  attempt: number,
+): Promise<boolean> {
+  try {
+    await appendSurely(ledger, drafts, expect);
+    return true;
+  } catch (error) {
+    if (errorCode(error) === 'version-conflict' && attempt < RETRIES_MAX) return false;
+    throw error;
   }
 }
 

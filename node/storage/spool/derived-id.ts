@@ -1,12 +1,9 @@
 /** An id that the same facts always give: what is sent twice has one name, and nobody's is taken for another one's. */
 import { createHash } from 'node:crypto';
 
-const ULID_TIME_CHARS = 10;
-const CROCKFORD = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
-
 /** The time of `ulid`; instead of its random characters those of `facts`. */
 export function derivedId(ulid: string, facts: string): string {
   const digest = createHash('sha256').update(facts).digest();
-  const random = [...digest.subarray(0, ulid.length - ULID_TIME_CHARS)];
-  return ulid.slice(0, ULID_TIME_CHARS) + random.map((octet) => CROCKFORD[octet & 31]).join('');
+  const random = [...digest.subarray(0, ulid.length - TIME_CHARS)];
+  return ulid.slice(0, TIME_CHARS) + random.map((octet) => CROCKFORD[octet & 31]).join('');
 }

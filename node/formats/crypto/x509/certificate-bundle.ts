@@ -1,11 +1,12 @@
 /**
  * Reads what people bring as "the certificates": any number of them, alone or in a P7B; a report for each entry.
  */
+
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate, reading, type X509Certificate } from './certificate.ts';
-import { X509Error } from './x509-error.ts';
+import { tryParse, X509Error } from './x509-error.ts';
 
 const ENTRIES_MAX = 10_000; // A CA bundle of a whole country has some hundred.
 
@@ -17,12 +18,12 @@ export type BundleEntry =
 /** `ders`: certificates and P7B files. A bad entry among good ones is only reported. */
 export function readCertificateBundle(ders: readonly Uint8Array[]): BundleEntry[] {
   const entries = ders.flatMap((der): readonly (Uint8Array | X509Error)[] => {
-    const found = orError(() => binaryEntries(der));
+    const found = tryParse(() => binaryEntries(der));
     return found instanceof X509Error ? [found] : found;
   });
   if (entries.length > ENTRIES_MAX) throw new X509Error('too-large', 'too many certificates');
   return entries.map((der, index) => {
-    const certificate = der instanceof X509Error ? der : orError(() => readCertificate(der));
+    const certificate = der instanceof X509Error ? der : tryParse(() => readCertificate(der));
     if (!(certificate instanceof X509Error)) return { ok: true, certificate };
     return { ok: false, entry: index + 1, reason: certificate.message };
   });
@@ -31,15 +32,6 @@ export function readCertificateBundle(ders: readonly Uint8Array[]): BundleEntry[
 /** Without the bad ones. */
 export const readableCertificates = (ders: readonly Uint8Array[]): X509Certificate[] =>
   readCertificateBundle(ders).flatMap((entry) => (entry.ok ? [entry.certificate] : []));
-
-function orError<T>(read: () => T): T | X509Error {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof X509Error) return error;
-    throw error;
-  }
-}
 
 /** A certificate begins with a SEQUENCE, a P7B with the object identifier of SignedData. */
 function binaryEntries(octets: Uint8Array): Uint8Array[] {

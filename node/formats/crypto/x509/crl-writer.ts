@@ -1,6 +1,7 @@
 /**
  * Issues CRLs of our own authority (RFC 5280 §5, version 2): number, authority key identifier, a reason for each line.
  */
+
 import type { RevokedSerial } from '#domain/pki/certificates/authority.ts';
 import {
   bitString,
@@ -11,7 +12,6 @@ import {
   implicit,
   integer,
   octetString,
-  oid,
   sequence,
   sequenceOf,
   time,
@@ -19,6 +19,7 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
+import { extension } from './certificate-content.ts';
 import { readCrl, reasonNumber } from './crl.ts';
 import { schemeFor } from './issuer-scheme.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
@@ -76,8 +77,4 @@ function crlLine({ serial, reason, revokedAt }: RevokedSerial): DerNode {
   // RFC 5280 §5.3.1: `unspecified` is said by silence.
   if (reason === 'unspecified') return sequence(...fields);
   return sequence(...fields, sequence(extension(OID.reasonCode, enumerated(reasonNumber(reason)))));
-}
-
-function extension(type: string, value: DerNode): DerNode {
-  return sequence(oid(type), octetString(encodeDer(value)));
 }

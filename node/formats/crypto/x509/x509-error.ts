@@ -16,3 +16,13 @@ export class X509Error extends Error {
 }
 
 export const malformed = (message: string): X509Error => new X509Error('malformed', message);
+
+/** Runs a parser on untrusted input and returns an X509Error instead of throwing it. */
+export function tryParse<T>(parse: () => T): T | X509Error {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof X509Error) return error;
+    throw error;
+  }
+}

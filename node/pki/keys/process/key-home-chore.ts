@@ -4,6 +4,7 @@
  *
  * One gateway moves; another one goes on when it is lost. What cannot be done now is done at a later look.
  */
+
 import { randomBytes } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import {
@@ -14,12 +15,11 @@ import {
   keyHomeDecider,
   secretSeries,
 } from '#domain/cluster/key-home.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
 import { clusterKeyHolders, tokenKeyOf } from '#node/pki/keys/cluster-key-holders.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type ClusterKey, clusterKeyName, forgetReplaced } from './cluster-key.ts';
 import type { KeyReplacing } from './key-replacing.ts';
@@ -178,7 +178,7 @@ export class KeyHomeChore {
 
   async #gateways(state: KeyHomeState): Promise<Gateways> {
     const { node, nodeKey, ledger } = this.#ports;
-    const cluster = foldStream(clusterDecider, await ledger.readStream(CLUSTER_STREAM));
+    const cluster = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
     return cluster.status === 'single'
       ? { holders: [{ node, nodeKey, tokenKey: tokenKeyOf(state, node) }], removals: 0 }
       : { holders: clusterKeyHolders(cluster.members, state), removals: cluster.removed.length };

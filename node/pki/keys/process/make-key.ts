@@ -40,19 +40,9 @@ export async function makeKey(algorithm: KeyAlgorithm): Promise<{ pkcs8: Buffer;
 }
 
 function pairFor(algorithm: KeyAlgorithm): Promise<{ privateKey: KeyObject }> {
-  switch (algorithm.type) {
-    case 'rsa':
-      return makePair('rsa', { modulusLength: algorithm.bits, publicExponent: 65537 });
-    case 'ec':
-      return makePair('ec', { namedCurve: algorithm.curve });
-    case 'ed25519':
-    case 'x25519':
-    case 'ml-kem-768':
-    case 'ml-kem-1024':
-    case 'ml-dsa-65':
-    case 'ml-dsa-87':
-      return makePair(algorithm.type, {});
-  }
+  if (algorithm.type === 'rsa')
+    return makePair('rsa', { modulusLength: algorithm.bits, publicExponent: 65537 });
+  return makePair(algorithm.type, algorithm.type === 'ec' ? { namedCurve: algorithm.curve } : {});
 }
 
 /** SubjectPublicKeyInfo, DER. */

@@ -18,7 +18,7 @@ import { ModuleUnavailableError } from '#node/platform/runtime/lazy.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { readOpenPgpSecret } from './lazy-openpgp.ts';
 import { type ResidentKey, residentKey } from './resident-keys.ts';
-import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
+import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const OPEN_KEYS_MAX = 5_000; // About 10 KB each in OpenSSL: 50 MB at most.
@@ -34,15 +34,7 @@ export type OpenedKey =
   | { readonly form: 'openpgp'; readonly key: PrivateKey }
   | ResidentKey;
 
-const recordedKey = z.object({
-  keyId: z.string(),
-  secret: z.strictObject({
-    v: z.literal(1),
-    subject: z.string(),
-    nonce: z.base64url(),
-    ciphertext: z.base64url(),
-  }),
-});
+const recordedKey = z.object({ keyId: z.string(), secret: recordedSecretSchema });
 
 const recordedPublicKey = z.object({ publicKey: z.base64url() });
 const recordedResidence = z.object({ resident: z.record(z.string(), z.string()).default({}) });
@@ -97,9 +89,7 @@ export class OpenedKeys {
     try {
       await this.refuseKnown(keyId);
       const key = await openForm(form, Buffer.from(secret));
-      const dataKey = await this.#vaultKeys.dataKeyFor(subject);
-      const sealed = sealSecret(dataKey, subject, place, form, secret);
-      dataKey.fill(0);
+      const sealed = await this.#vaultKeys.seal(subject, place, form, secret);
       this.#hold(keyId, Promise.resolve(key));
       return sealed;
     } finally {
@@ -177,13 +167,8 @@ export class OpenedKeys {
     const unrecorded = this.#unrecorded.get(keyId);
     if (unrecorded) return unrecorded;
     const { secret, place } = await this.#sealedInLog(keyId);
-    const dataKey = await this.#vaultKeys.existingDataKey(secret.subject);
-    try {
-      const opened = openSecret(dataKey, secret, place);
-      return await openForm(opened.form, opened.secret);
-    } finally {
-      dataKey.fill(0);
-    }
+    const opened = await this.#vaultKeys.open(secret, place);
+    return openForm(opened.form, opened.secret);
   }
 
   async #sealedInLog(keyId: string): Promise<Sealed> {

@@ -3,6 +3,7 @@
  *
  * No plaintext is kept: each use reads the event and opens the secret in its place.
  */
+
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -13,21 +14,13 @@ import { secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { openSecret, sealSecret } from './sealed-secret.ts';
+import { recordedSecretSchema } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 /** An operator looks at once; an old record is no leave to look again. */
 const SHOWN_WITHIN_MS = 120_000;
 
-const recordedPassword = z.object({
-  origin: z.string(),
-  secret: z.strictObject({
-    v: z.literal(1),
-    subject: z.string(),
-    nonce: z.base64url(),
-    ciphertext: z.base64url(),
-  }),
-});
+const recordedPassword = z.object({ origin: z.string(), secret: recordedSecretSchema });
 const recordedShowing = z.object({ password: z.number().int().positive() });
 
 interface OpenedPassword {
@@ -59,12 +52,7 @@ export class PdfPasswords {
   }
 
   async seal(password: string, subject: string, place: SecretPlace): Promise<SealedSecret> {
-    const dataKey = await this.#vaultKeys.dataKeyFor(subject);
-    try {
-      return sealSecret(dataKey, subject, place, 'password', Buffer.from(password, 'utf8'));
-    } finally {
-      dataKey.fill(0);
-    }
+    return this.#vaultKeys.seal(subject, place, 'password', Buffer.from(password, 'utf8'));
   }
 
   /** `no-such-key` when no event carries it, or its subject was erased. */
@@ -73,16 +61,11 @@ export class PdfPasswords {
     const payload = recordedPassword.safeParse(parseCanonicalJson(event.payload));
     if (!payload.success) throw new KeysError('malformed', `event ${version} of ${stream} has no password`);
     const sealed = secretOfRecord(payload.data.secret);
-    const dataKey = await this.#vaultKeys.existingDataKey(sealed.subject);
-    try {
-      const { form, secret } = openSecret(dataKey, sealed, { stream, version, kind: event.kind });
-      if (form !== 'password') throw new KeysError('wrong-key-type', 'not a password');
-      const password = secret.toString('utf8');
-      secret.fill(0);
-      return { password, made: payload.data.origin === 'made', subject: sealed.subject };
-    } finally {
-      dataKey.fill(0);
-    }
+    const { form, secret } = await this.#vaultKeys.open(sealed, { stream, version, kind: event.kind });
+    if (form !== 'password') throw new KeysError('wrong-key-type', 'not a password');
+    const password = secret.toString('utf8');
+    secret.fill(0);
+    return { password, made: payload.data.origin === 'made', subject: sealed.subject };
   }
 
   /** Whether `given` is that password; what was made here is compared without case and separators. */

@@ -4,7 +4,9 @@
  * Additional data is `stream|version|kind` of the event that carries it, so a secret copied into another event does not
  * open there. The plaintext starts with one octet that says what follows (SecretForm).
  */
+
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { z } from 'zod';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
 
@@ -14,6 +16,14 @@ const TAG_BYTES = 16;
 /** What a sealed secret holds. The numbers are a storage format. */
 const SECRET_FORM = { pkcs8: 1, openpgp: 2, password: 3 } as const;
 export type SecretForm = keyof typeof SECRET_FORM;
+
+/** A sealed secret as an event payload stores it. */
+export const recordedSecretSchema = z.strictObject({
+  v: z.literal(1),
+  subject: z.string(),
+  nonce: z.base64url(),
+  ciphertext: z.base64url(),
+});
 
 function additionalData(place: SecretPlace): Buffer {
   return Buffer.from(`${place.stream}|${place.version}|${place.kind}`);

@@ -69,7 +69,7 @@ export class TokenKeys {
     const place = `${name}\n${Buffer.from(wrapped).toString('base64')}`;
     let found = this.#opened.get(place);
     if (!found || this.#now() - found.sinceMs >= KEPT_MS_MAX) {
-      this.#drop(place);
+      this.#opened.delete(place);
       const fresh = { secret: open(), sinceMs: this.#now() };
       this.#opened.set(place, fresh);
       fresh.secret.catch(() => {
@@ -77,7 +77,7 @@ export class TokenKeys {
       });
       for (const [oldest, { sinceMs }] of this.#opened) {
         if (this.#opened.size <= KEPT_MAX && this.#now() - sinceMs < KEPT_MS_MAX) break;
-        this.#drop(oldest);
+        this.#opened.delete(oldest);
       }
       found = fresh;
     }
@@ -86,11 +86,7 @@ export class TokenKeys {
   }
 
   forget(): void {
-    for (const place of [...this.#opened.keys()]) this.#drop(place);
-  }
-
-  #drop(place: string): void {
-    this.#opened.delete(place);
+    this.#opened.clear();
   }
 }
 

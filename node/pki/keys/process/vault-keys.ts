@@ -6,10 +6,13 @@
  * `node-ca/<authority>-<series>`, `token-key/<purpose>`, `order-key`, `webmail-names`.
  * Deleting `data-key/<subject>` erases the subject: no copy of a data key is kept here.
  */
+
 import { randomBytes } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
+import type { SealedSecret, SecretPlace } from '../secret-shapes.ts';
 import type { ClusterKey } from './cluster-key.ts';
+import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
 
 const KEY_BYTES = 32;
 
@@ -35,6 +38,31 @@ export class VaultKeys {
     const wrapped = await this.#vault.get(name);
     if (!wrapped) throw new KeysError('no-such-key', 'the subject of this key was erased');
     return this.#clusterKey.unwrap(name, wrapped);
+  }
+
+  /** Seals a secret under the data key of its subject, for the event at `place`. */
+  async seal(
+    subject: string,
+    place: SecretPlace,
+    form: SecretForm,
+    secret: Uint8Array,
+  ): Promise<SealedSecret> {
+    const dataKey = await this.dataKeyFor(subject);
+    try {
+      return sealSecret(dataKey, subject, place, form, secret);
+    } finally {
+      dataKey.fill(0);
+    }
+  }
+
+  /** Opens a secret of the event at `place`. The caller zeroes it after use. */
+  async open(sealed: SealedSecret, place: SecretPlace): Promise<{ form: SecretForm; secret: Buffer }> {
+    const dataKey = await this.existingDataKey(sealed.subject);
+    try {
+      return openSecret(dataKey, sealed, place);
+    } finally {
+      dataKey.fill(0);
+    }
   }
 
   /** Null when there is none under this name. */

@@ -2,6 +2,7 @@
  * Keys and first passwords of webmail accounts inside the `keys` process. The private key of an account is used here for one
  * thing: to lock it with another password.
  */
+
 import { createHmac, randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -17,20 +18,14 @@ import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
-import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
+import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const NAME_BYTES = 16;
 const SHOWN_WITHIN_MS = 120_000; // An operator looks at once.
 const LOCKS_AT_ONCE = 2; // 64 MiB each, and half of the threads that signatures need, too.
 
-const recordedSecret = z.strictObject({
-  v: z.literal(1),
-  subject: z.string(),
-  nonce: z.base64url(),
-  ciphertext: z.base64url(),
-});
-const recorded = z.object({ password: recordedSecret, key: recordedSecret.optional() });
+const recorded = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
 
 export class WebmailKeys {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
@@ -58,7 +53,7 @@ export class WebmailKeys {
     const name = accountName(nameKey, address);
     nameKey.fill(0);
     const subject = `partner/${addressKey(address)}`;
-    const key = await this.#seal(subject, place, 'pkcs8', privateKey);
+    const key = await this.#vaultKeys.seal(subject, place, 'pkcs8', privateKey);
     return { name, publicKey, key, ...(await this.#password(subject, place, form, bits, privateKey)) };
   }
 
@@ -102,16 +97,10 @@ export class WebmailKeys {
     const password = passwordOf(form, randomBytes(octetsFor(form, bits)));
     const lock: PasswordLock = await this.#inTurn(() => lockWithPassword(password, privateKey, true));
     privateKey.fill(0);
-    return { lock, password: await this.#seal(subject, place, 'password', Buffer.from(password, 'utf8')) };
-  }
-
-  async #seal(subject: string, place: SecretPlace, form: SecretForm, secret: Uint8Array) {
-    const dataKey = await this.#vaultKeys.dataKeyFor(subject);
-    try {
-      return sealSecret(dataKey, subject, place, form, secret);
-    } finally {
-      dataKey.fill(0);
-    }
+    return {
+      lock,
+      password: await this.#vaultKeys.seal(subject, place, 'password', Buffer.from(password, 'utf8')),
+    };
   }
 
   async #open(
@@ -125,15 +114,10 @@ export class WebmailKeys {
     const sealed = payload?.data?.[field];
     if (!event || !sealed)
       throw new KeysError('no-such-key', `event ${version} of ${stream} has no ${field}`);
-    const dataKey = await this.#vaultKeys.existingDataKey(sealed.subject);
-    try {
-      const place = { stream, version, kind: event.kind };
-      const { form, secret } = openSecret(dataKey, secretOfRecord(sealed), place);
-      if (form !== wanted) throw new KeysError('wrong-key-type', `not a ${field}`);
-      return { sealed, secret };
-    } finally {
-      dataKey.fill(0);
-    }
+    const place = { stream, version, kind: event.kind };
+    const { form, secret } = await this.#vaultKeys.open(secretOfRecord(sealed), place);
+    if (form !== wanted) throw new KeysError('wrong-key-type', `not a ${field}`);
+    return { sealed, secret };
   }
 }
 
