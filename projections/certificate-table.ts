@@ -5,8 +5,8 @@
 
 import { Buffer } from 'node:buffer';
 import type { Certificate, CertificateFacts } from '#domain/pki/certificates/certificate.ts';
-import { StoredCertificate } from './stored-facts.ts';
 import type { TextStore } from './text-store.ts';
+import { StoredCertificate } from './text-store.ts';
 
 // Rows of short texts in one block of memory: no text has a head of its own, fingerprints take half, and a snapshot writes and
 // reads all at once.

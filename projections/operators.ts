@@ -3,7 +3,8 @@
  */
 
 import { type Operator, operatorDecider } from '#domain/admin/operators/operator.ts';
-import { evolve, TableProjection } from './folds.ts';
+import { ownRoleDecider } from '#domain/admin/operators/role.ts';
+import { CategoryProjection, evolve, TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 export type KnownOperator = Exclude<Operator, { status: 'absent' }> & { readonly createdAtMs: number };
@@ -24,5 +25,24 @@ export class OperatorsProjection extends TableProjection<KnownOperator> {
 
   all(): Iterable<KnownOperator> {
     return this.rows.values();
+  }
+}
+
+// The roles that the company has made itself, with their permissions.
+
+type Roles = ReadonlyMap<string, readonly string[]>;
+
+export class OwnRolesProjection extends CategoryProjection<readonly string[] | null> {
+  constructor() {
+    super('role', ownRoleDecider);
+  }
+
+  get all(): Roles {
+    return this.rows;
+  }
+
+  /** Of all these roles together. */
+  permissionsOf(names: readonly string[]): string[] {
+    return [...new Set(names.flatMap((name) => this.rows.get(name) ?? []))];
   }
 }

@@ -2,7 +2,6 @@
  * All read models of one process, fed together, so that every answer is of one log position.
  */
 
-import { AlarmChannelsProjection } from './alarm-channels.ts';
 import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
 import { AuthoritiesProjection } from './authorities.ts';
@@ -13,19 +12,22 @@ import { ClientCertificatesProjection } from './client-certificates.ts';
 import { CloudServersProjection } from './cloud-servers.ts';
 import { DeputiesProjection } from './deputies.ts';
 import { DevicesProjection } from './devices.ts';
-import { DirectoriesProjection } from './directories.ts';
 import { DirectoryProjection } from './directory.ts';
 import { DkimProjection } from './dkim.ts';
-import { DoorProjection } from './door.ts';
 import { ErasuresProjection } from './erasures.ts';
 import { ExternalIssuingProjection } from './external-issuing.ts';
 import { GatewaysProjection } from './gateways.ts';
-import { KeySearchProjection } from './key-search.ts';
+import {
+  AlarmChannelsProjection,
+  DirectoriesProjection,
+  DoorProjection,
+  KeySearchProjection,
+  TimeStampsProjection,
+} from './key-search.ts';
 import { NoticesProjection } from './notices.ts';
-import { OperatorsProjection } from './operators.ts';
+import { OperatorsProjection, OwnRolesProjection } from './operators.ts';
 import { OrganisationsProjection } from './organisations.ts';
 import { OwnKeysProjection } from './own-keys.ts';
-import { OwnRolesProjection } from './own-roles.ts';
 import { PartnerKeysProjection } from './partner-keys.ts';
 import { PartnersProjection } from './partners.ts';
 import { PdfProjection } from './pdf.ts';
@@ -35,7 +37,6 @@ import { ReachProjection } from './reach.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 import { SignInProjection } from './sign-in.ts';
 import { type TextStore, textsInMemory } from './text-store.ts';
-import { TimeStampsProjection } from './time-stamps.ts';
 import { UpgradeProjection } from './upgrade.ts';
 import { WebmailProjection } from './webmail.ts';
 

@@ -2,7 +2,6 @@
  * Rows of a table by a text in them. It holds hashes only, 16 octets a row, so that whoever asks compares the rows that it gives.
  * Adding a row costs the same however many have its text.
  */
-import { hashOf } from './short-hash.ts';
 
 const ENTRIES_MIN = 512; // A power of two, as all that follow.
 /** Where each number of an entry stands. `before`: the entry that came into its bucket before it. */
@@ -74,4 +73,11 @@ export class RowIndex {
     this.#newest = new Int32Array(this.#newest.length * 2).fill(NONE);
     for (let number = 0; number < this.#size; number++) this.#link(number * NUMBERS);
   }
+}
+
+/** 32 bits of a text (FNV-1a): fast, and no protection against whoever chooses the text. */
+export function hashOf(text: string): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  return hash ^ (hash >>> 15);
 }

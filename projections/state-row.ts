@@ -1,5 +1,5 @@
 /** A row of the gateway's state, for JSON. No secret and no password hash is in it. */
-import { hashOf } from './short-hash.ts';
+import { hashOf } from './row-index.ts';
 
 /** Every row has an `id` that names the same thing in every state. */
 export interface StateRow {

@@ -6,7 +6,7 @@
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { ListEntry } from './list-entry.ts';
-import { type PackedEntries, packed } from './packed-entries.ts';
+import { type PackedEntries, packed } from './list-entry.ts';
 
 export const peopleListStream = (list: string): string => `people-list/${list.toLowerCase()}`;
 

@@ -3,7 +3,7 @@
  * side by side. While one is old nobody writes what it does not read; afterwards the old version does not start any more.
  *
  * The old version is the same program that announces, writes and accepts only the format of the log that 33c3f97 reads
- * (SEALGATE_TEST_READS_FORMAT, node/storage/ledger/log/own-format.ts): a real older one is not to be had in a checkout without history.
+ * (SEALGATE_TEST_READS_FORMAT, node/storage/ledger/log/format-gate.ts): a real older one is not to be had in a checkout without history.
  * @story
  */
 import assert from 'node:assert/strict';

@@ -5,10 +5,10 @@
  * It ends by itself at `until`, approved or not. Reasons stand in the events' envelopes.
  */
 
-import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
+import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type GuardedAct, mayApprove } from './guarded-acts.ts';
+import { type GuardedAct, mayApprove } from './consent-policy.ts';
 
 export const approvalStream = (approvalId: string): string => `approval/${approvalId}`;
 

@@ -2,7 +2,42 @@
  * For which acts the company demands two persons' consent. Stream `consent-policy`; until it is set, for none.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
-import { CHOSEN_ACTS, type ChosenAct } from './guarded-acts.ts';
+
+// Acts for which the company can demand the consent of a second person. An act is named in the log: names stay.
+
+/** Those that are chosen one by one. */
+export const CHOSEN_ACTS = [
+  /** One private key leaves the gateway. */
+  'export-private-key',
+  /** The private key of the root is taken off the gateways, into a file. */
+  'take-root-key',
+  /** The certificates of many people are issued anew. */
+  'reissue-certificates',
+  /** What the gateway holds about one address is erased. */
+  'erase-person',
+  /** A held mail goes on. */
+  'release-held-mail',
+  /** Other rules come into force: now, later, or those of before. */
+  'publish-rules',
+  /** A gateway goes on without the majority. Nothing can be recorded then, so the second person signs in beside the first. */
+  'recover-cluster',
+] as const;
+export type ChosenAct = (typeof CHOSEN_ACTS)[number];
+
+/** The end of consent is guarded as long as anything is: one person alone could do all of it then. */
+export type GuardedAct = ChosenAct | 'end-consent';
+
+interface Request {
+  /** May be of a newer version of the program: then nobody here approves it. */
+  readonly act: string;
+  readonly about: Readonly<Record<string, string>>;
+}
+
+/** `acts`: those that the second person may do himself. */
+export function mayApprove({ act, about }: Request, acts: readonly string[]): boolean {
+  const needed = act === 'end-consent' ? (about.acts ?? '').split(', ') : [act];
+  return needed.every((one) => acts.includes(one));
+}
 
 export const CONSENT_POLICY_STREAM = 'consent-policy';
 

@@ -1,4 +1,5 @@
 /** The seven roles of operators; what each may do is the server's role matrix. */
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 
 export const ROLES = [
   'administrator',
@@ -14,4 +15,65 @@ export type Role = (typeof ROLES)[number];
 
 export function isRole(text: string): text is Role {
   return (ROLES as readonly string[]).includes(text);
+}
+
+// A role that the company makes itself, from the permissions that the seven roles consist of. Stream `role/<name>`.
+//
+// A permission is a name. One that this version does not know allows nothing here.
+
+export const ownRoleStream = (name: string): string => `role/${name}`;
+
+/** Safe in URLs and log lines, and in a list with commas. */
+export const OWN_ROLE_NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
+
+export type OwnRoleCommand =
+  | {
+      readonly type: 'DefineRole';
+      readonly name: string;
+      readonly permissions: readonly string[];
+      readonly at: Instant;
+    }
+  | {
+      readonly type: 'RemoveRole';
+      /** Operators who have it, also disabled ones (read model). */
+      readonly holders: number;
+      readonly at: Instant;
+    };
+
+export type OwnRoleEvent =
+  | {
+      readonly type: 'RoleDefined';
+      readonly name: string;
+      readonly permissions: readonly string[];
+      readonly at: Instant;
+    }
+  | { readonly type: 'RoleRemoved'; readonly at: Instant };
+
+type OwnRoleRefusal = 'malformed-name' | 'built-in-role' | 'unknown' | 'role-is-held';
+
+/** Its permissions; null: there is no such role. */
+type OwnRole = readonly string[] | null;
+
+export const ownRoleDecider: Decider<OwnRoleCommand, OwnRoleEvent, OwnRole, OwnRoleRefusal> = {
+  zero: null,
+  decide,
+  evolve: (_, event) => (event.type === 'RoleDefined' ? event.permissions : null),
+  schemas: { RoleDefined: 1, RoleRemoved: 1 },
+};
+
+function decide(command: OwnRoleCommand, role: OwnRole): Decision<OwnRoleEvent, OwnRoleRefusal> {
+  switch (command.type) {
+    case 'DefineRole': {
+      const { name, at } = command;
+      if (!OWN_ROLE_NAME.test(name)) return refuse('malformed-name');
+      if (isRole(name)) return refuse('built-in-role');
+      const permissions = [...new Set(command.permissions)].sort();
+      return permissions.join() === role?.join()
+        ? accept()
+        : accept({ type: 'RoleDefined', name, permissions, at });
+    }
+    case 'RemoveRole':
+      if (role === null) return refuse('unknown');
+      return command.holders > 0 ? refuse('role-is-held') : accept({ type: 'RoleRemoved', at: command.at });
+  }
 }

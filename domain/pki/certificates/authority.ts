@@ -90,7 +90,7 @@ export type EndingSerial = Pick<RevokedSerial, 'serial' | 'notAfter'>;
 
 /**
  * A list whole; or, where it is long, its signature and how many serials were revoked then: all else follows from the
- * stream, and a list of thousands does not fit an event (node/pki/ca/own-list.ts).
+ * stream, and a list of thousands does not fit an event (node/pki/ca/own-authority.ts).
  */
 export type IssuedCrl = {
   readonly number: number;

@@ -4,8 +4,13 @@
  * Errors: `MomentError` when the log does not reach that far; EventFormatError when a newer program wrote the log.
  */
 import { setImmediate as othersFirst } from 'node:timers/promises';
-import { type GatewayState, gatewayState, STATE_SECTIONS } from '#projections/gateway-state.ts';
-import { type RowDifference, sectionDifference } from '#projections/state-difference.ts';
+import {
+  type GatewayState,
+  gatewayState,
+  type RowDifference,
+  STATE_SECTIONS,
+  sectionDifference,
+} from '#projections/gateway-state.ts';
 import type { LogFold } from './log-fold.ts';
 import { type Moment, MomentError } from './moment.ts';
 import { type ChangeRow, RowCauses } from './row-causes.ts';

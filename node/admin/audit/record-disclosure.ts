@@ -14,8 +14,7 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { appendSurely, type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
-import { isLogAway } from '#node/storage/ledger/log-away.ts';
+import { appendSurely, type CommandMeta, draftOf, isLogAway } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const TIMEOUT_MS = 3000; // Somebody waits for the answer; a cluster that elects takes longer.

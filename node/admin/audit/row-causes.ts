@@ -5,8 +5,13 @@
  * are looked at again after each event, and a row gets exactly the events that changed it.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
-import { STATE_SECTIONS, type StateSection, sectionRows } from '#projections/gateway-state.ts';
-import { type RowDifference, sectionDifference } from '#projections/state-difference.ts';
+import {
+  type RowDifference,
+  STATE_SECTIONS,
+  type StateSection,
+  sectionDifference,
+  sectionRows,
+} from '#projections/gateway-state.ts';
 import type { LogFold } from './log-fold.ts';
 
 /** An event without its payload. */

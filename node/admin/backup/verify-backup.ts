@@ -15,10 +15,10 @@ import { OpenedKeys } from '#node/pki/keys/process/opened-keys.ts';
 import { TokenKeys } from '#node/pki/keys/process/token-keys.ts';
 import { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { refuseNewerLog } from '#node/storage/ledger/log/format-gate.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
-import { refuseNewerLog } from '#node/storage/ledger/log/own-format.ts';
 import { filesBelow, MAIL_FILE } from './data-files.ts';
 
 /** Only `keys` speaks to the security module; here a key that lives there is known by its id, and never used. */

@@ -1,6 +1,6 @@
 /** `sealgate config check`: a `sealgate.yaml` before a gateway is started with it. Nothing else is opened. */
 import { existsSync, statSync } from 'node:fs';
-import { givenCertificate, TLS_PARTS } from '#node/pki/tls/given-certificate.ts';
+import { givenCertificate, TLS_PARTS } from '#node/pki/tls/listener-certificate.ts';
 import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { pathsIn } from '#node/platform/config/settings-files.ts';

@@ -3,9 +3,13 @@ import { statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
-import { type OwnAuthority, readAuthority, readIssuing } from '#node/pki/ca/own-authority.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
-import { certificateAddress } from '#node/pki/ca/published-addresses.ts';
+import {
+  certificateAddress,
+  listOf,
+  type OwnAuthority,
+  readAuthority,
+  readIssuing,
+} from '#node/pki/ca/own-authority.ts';
 import { CommandFailed } from './admin-client.ts';
 import { withLedger } from './audit-history.ts';
 import { type Command, type CommandContext, outFile, table, timeText } from './command.ts';

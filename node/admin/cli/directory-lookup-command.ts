@@ -1,6 +1,6 @@
 /** `sealgate directories ask`: whether a directory is asked when a mail needs it, and what becomes of the mail while it is silent. */
 
-import { type DirectoryLookup, directoryLookupSchema } from '#domain/users/directory-lookup.ts';
+import { type DirectoryLookup, directoryLookupSchema } from '#domain/users/directories.ts';
 import { type Command, type CommandContext, needed, typedNumber, UsageError } from './command.ts';
 import { knownSettings } from './named-directory.ts';
 

@@ -2,8 +2,8 @@
 
 import { AddonError, buildAddon } from '#node/pki/hsm/addon.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
 import type { HsmCheck, HsmConsolePort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import { readPin } from '#node/pki/hsm/process/pin.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

@@ -11,7 +11,7 @@ import { renewDue } from '#node/admin/features/system/server-certificates/renew-
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { directoriesLook } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';

@@ -88,7 +88,7 @@ import type { clusterClient } from '#node/cluster/administration/client.ts';
 import type { othersClient } from '#node/cluster/peer/others-client.ts';
 import { installerAt } from '#node/host/upgrade/installer.ts';
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { validateClient } from '#node/pki/revocation/client.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';

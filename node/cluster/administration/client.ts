@@ -3,14 +3,8 @@
 import type { IpcStream } from '#node/platform/ipc/client.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { LEDGER_WAIT_MS, pause, RETRY_MAX_MS, RETRY_MIN_MS, repeated } from '#node/storage/ledger/client.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import {
-  LEDGER_WAIT_MS,
-  pause,
-  RETRY_MAX_MS,
-  RETRY_MIN_MS,
-  repeated,
-} from '#node/storage/ledger/repeated-call.ts';
 import type { ClusterAdministration, ClusterCalls } from './port.ts';
 
 export interface ClusterClient extends ClusterPort, Omit<ClusterAdministration, 'close'> {

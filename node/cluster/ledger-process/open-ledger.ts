@@ -8,10 +8,9 @@ import type { OpenedLedger } from '#node/cluster/administration/opened-ledger.ts
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { gatedAppend } from '#node/storage/ledger/log/format-gate.ts';
+import { gatedAppend, refuseNewerLog } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
-import { refuseNewerLog } from '#node/storage/ledger/log/own-format.ts';
 import { singleAdministration, singleCluster } from './single-cluster.ts';
 
 /** `reopen`: what the file says has changed. */

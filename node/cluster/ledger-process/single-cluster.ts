@@ -7,8 +7,8 @@ import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
-import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
 
 const FIRST_EPOCH = 1;
 

@@ -11,8 +11,7 @@ import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-id
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
 import type { AddedCipher } from '#node/formats/crypto/cms/added-ciphers.ts';
-import { addCipher, addedCipher } from '#node/formats/crypto/cms/added-ciphers.ts';
-import { addProfile } from '#node/formats/crypto/cms/added-profiles.ts';
+import { addCipher, addedCipher, addProfile } from '#node/formats/crypto/cms/added-ciphers.ts';
 import { knownCapability } from '#node/formats/crypto/cms/sending-profiles.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { AddedProfile, Extension } from './extension.ts';

@@ -4,8 +4,8 @@
  * No script, no form, no action but the links given to `link`: nothing else that acts can be expressed here.
  */
 import { randomBytes } from 'node:crypto';
-import { isOnItsSide } from './image/exif-orientation.ts';
 import type { PdfImage } from './image/image.ts';
+import { isOnItsSide } from './image/image.ts';
 import { PageFlow, type PageFormat } from './layout/page-flow.ts';
 import { Painter, type Resources } from './layout/painter.ts';
 import { DocumentFont } from './text/document-font.ts';

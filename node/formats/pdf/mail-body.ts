@@ -13,7 +13,7 @@ import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import type { TextStyle } from '#node/formats/pdf/text/model.ts';
 import { ALL_SIDES, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { forwardedRows } from './forwarded-rows.ts';
-import { POINTS_PER_PIXEL } from './html/css-length.ts';
+import { POINTS_PER_PIXEL } from './html/css-colour.ts';
 import { htmlBlocks } from './html/html-blocks.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { invitationRows } from './invitation.ts';

@@ -15,10 +15,10 @@ import {
 } from '#node/formats/pdf/text/model.ts';
 import type { PdfDocument } from './document.ts';
 import { readImage } from './image/read-image.ts';
-import type { LayoutContext } from './layout/layout-context.ts';
 import { type PageFormat, roomWidth } from './layout/page-flow.ts';
 import type { Painter } from './layout/painter.ts';
 import { fillLines, prepareParagraph } from './layout/paragraph.ts';
+import type { LayoutContext } from './layout/strip.ts';
 import { gapStrip, heightOf, type Strip } from './layout/strip.ts';
 import { BODY, colourOf, GREY, LIGHT, paragraph, words } from './layout/styles.ts';
 import type { PdfButton } from './port.ts';

@@ -5,8 +5,7 @@
 import { z } from 'zod';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { printOnce } from './chromium.ts';
-import { confinementHere } from './confinement.ts';
+import { confinementHere, printOnce } from './chromium.ts';
 import type { PrintEnd, PrintRequest } from './port.ts';
 
 /** Each has several processes of a hundred megabytes. */

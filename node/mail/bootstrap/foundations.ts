@@ -10,7 +10,7 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
-import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
+import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 export const TRY_OUT_DOMAIN = 'example.org';

@@ -4,10 +4,9 @@
  */
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { keyObjectOf } from '#node/pki/keys/process/openpgp-key-object.ts';
+import { keyObjectOf, signatureValue } from '#node/pki/keys/process/openpgp-key-object.ts';
 import { openPackets } from '#node/pki/keys/process/openpgp-packet.ts';
 import { sessionKeyOf } from '#node/pki/keys/process/openpgp-session.ts';
-import { signatureValue } from '#node/pki/keys/process/openpgp-signing.ts';
 import { decapsulateWith, sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { DemoPartner } from './demo-partner.ts';
 

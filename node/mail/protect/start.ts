@@ -33,7 +33,7 @@ import { isHandedOver } from '#node/mail/protect/webmail/hand-over-password.ts';
 import { mailboxAnswers } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { letterTakeBack } from '#node/mail/protect/webmail/recall-messages.ts';
 import { startWebmail } from '#node/mail/protect/webmail/start-webmail.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { keepCertificates } from '#node/pki/ca/certificate-chores.ts';
 import { keepExternalCertificates } from '#node/pki/ca/external-certificates.ts';
@@ -41,8 +41,7 @@ import { keepResponderCertificates } from '#node/pki/ca/responder-certificates.t
 import { keepServerCertificates } from '#node/pki/ca/server-certificates.ts';
 import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { equipper } from '#node/pki/keyring/provision-keys.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
-import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
+import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
 import { validateClient } from '#node/pki/revocation/client.ts';
 import { timeStamps } from '#node/pki/time-stamps/time-stamp-servers.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';

@@ -10,7 +10,7 @@ import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { writtenHop } from '#node/platform/config/written-settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
 
 export type WebmailTls = Pick<WebmailWay, 'fingerprint' | 'identity'>;
 

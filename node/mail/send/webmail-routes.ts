@@ -5,7 +5,7 @@
 import { statSync } from 'node:fs';
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { OpenBox } from './queue/queue-key.ts';
 

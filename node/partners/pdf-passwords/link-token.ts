@@ -4,8 +4,7 @@
  * The address bar of a partner's browser shows nothing of it, and nobody can make or change one.
  */
 import { z } from 'zod';
-import type { TokenPurpose } from '#node/pki/keys/passwords-port.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { KeysPort, TokenPurpose } from '#node/pki/keys/port.ts';
 
 const linkSchema = z.strictObject({
   v: z.literal(1),

@@ -23,8 +23,7 @@ import {
 } from '#domain/partners/pdf/pdf-pair.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import type { KeysPort, SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import {
   appendSurely,

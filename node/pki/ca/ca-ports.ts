@@ -2,6 +2,7 @@
  * What the own certification authority needs of the gateway, and how it is set up.
  */
 import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 export interface CaPorts {
@@ -36,3 +37,24 @@ export const CA_KEYS_DEFAULT: Pick<CaSettings, 'rootKey' | 'issuingKey' | 'serve
   serversKey: { type: 'ec', curve: 'P-256' },
   personKey: { type: 'rsa', bits: 3072 },
 };
+
+/** How the own authority is set up, from the machine's settings. */
+export function caSettingsOf(settings: Settings): CaSettings {
+  const { commonName, organization, country, crlUrl, ocspUrl } = settings.ca;
+  return {
+    ...CA_KEYS_DEFAULT,
+    commonName,
+    organization,
+    country,
+    ocspUrl,
+    crlUrl: crlUrl ?? `http://${settings.hostname}${portOf(settings)}/crl/internal.crl`,
+  };
+}
+
+const HTTP_PORT = 80;
+
+/** Where this gateway serves it itself. Behind a port forward that is port 80, as for whoever sets none. */
+function portOf({ web: { crl }, publish }: Settings): string {
+  const port = crl?.port ?? publish?.httpPort ?? HTTP_PORT;
+  return port === HTTP_PORT ? '' : `:${port}`;
+}

@@ -22,8 +22,8 @@ import {
   errorCode,
   loadState,
   stepOf,
+  takesNoChanges,
 } from '#node/storage/ledger/execute.ts';
-import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { readAuthority } from './own-authority.ts';
 

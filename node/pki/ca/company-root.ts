@@ -14,17 +14,16 @@ import {
 } from '#domain/pki/certificates/issuing.ts';
 import { breachesOfOtherIssuer } from '#node/formats/crypto/x509/authority-profile.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { schemeForKey } from '#node/formats/crypto/x509/certificate-content.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
-import { schemeForKey } from '#node/formats/crypto/x509/issuer-scheme.ts';
 import { appendSurely, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
 import { addImportDrafts, chainAbove, isAnswerTo } from './answer-to-request.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { ensureAuthority, nameBelow } from './create-issuing.ts';
 import { generateKey } from './generate-key.ts';
-import { readIssuing } from './own-authority.ts';
-import { listAddress } from './published-addresses.ts';
+import { listAddress, readIssuing } from './own-authority.ts';
 
 /** Its key is made here and never leaves. */
 export async function requestAuthority(

@@ -6,25 +6,42 @@
  */
 
 import type { Draft } from '#consensus/event-log.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
+  type AuthorityFacts,
   type AuthorityPurpose,
+  authorityDecider,
   authorityStream,
   ROOT_AUTHORITY_ID,
 } from '#domain/pki/certificates/authority.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
   ISSUING_STREAM,
   type IssuingAuthorities,
+  issuingDecider,
   nextAuthorityNumber,
 } from '#domain/pki/certificates/issuing.ts';
+import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { AuthorityName } from '#node/formats/crypto/x509/issue-authority.ts';
-import { appendSurely, type CommandMeta, errorCode, stepOf } from '#node/storage/ledger/execute.ts';
-import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
+import { issueRoot, issueSubordinate } from '#node/formats/crypto/x509/issue-authority.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { appendSurely, type CommandMeta, draftOf, errorCode, stepOf } from '#node/storage/ledger/execute.ts';
+import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type MadeAuthority, makeRoot, makeSubordinate, type Parent } from './make-authority.ts';
-import { authoritySigner, type OwnAuthority, readAuthority, readIssuing } from './own-authority.ts';
+import { generateKey } from './generate-key.ts';
+import {
+  authoritySigner,
+  certificateAddress,
+  listAddress,
+  type OwnAuthority,
+  readAuthority,
+  readIssuing,
+} from './own-authority.ts';
 
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 const HIERARCHY_FORMAT = 3; // Of the log (domain/kernel/log-format.ts): before it there was only a root.
@@ -115,4 +132,113 @@ export function nameBelow({ subject }: X509Certificate, words: string): Authorit
     organization: value(OID.organizationName),
     country: value(OID.countryName),
   };
+}
+
+// Makes authorities: their keys, their certificates, and the events that record both.
+
+const ROOT_VALIDITY_DAYS = 7305; // Twenty years: partners are given it by hand.
+const SUBORDINATE_VALIDITY_DAYS = 3652; // Ten: five generations of people's certificates.
+
+export interface MadeAuthority {
+  readonly facts: AuthorityFacts;
+  readonly certificate: X509Certificate;
+  readonly sign: Signer;
+  /** As numbers `from` on of the request's batch. */
+  drafts(from: number): Draft[];
+}
+
+export async function makeRoot(
+  ports: CaPorts,
+  settings: CaSettings,
+  meta: CommandMeta,
+): Promise<MadeAuthority> {
+  const authorityId = ROOT_AUTHORITY_ID;
+  const key = await makeKey(ports, authorityId, settings.rootKey, meta);
+  const { publicKey, sign } = key;
+  const request = { ...settings, publicKey, validityDays: ROOT_VALIDITY_DAYS, atMs: meta.atMs };
+  const certificate = await issueRoot(request, sign);
+  const anchor = anchorFacts(certificate);
+  const facts = { authorityId, keyId: key.keyId, crlUrl: settings.crlUrl, ...anchor };
+  const added = { type: 'TrustAnchorAdded', ...anchor, at: meta.atMs } as const;
+  return {
+    facts,
+    certificate,
+    sign,
+    drafts: (from) => [
+      created(facts, meta, from),
+      key.draft(from + 1),
+      draftOf(trustAnchorDecider, anchorStream(certificate.sha256), added, meta, from + 2),
+    ],
+  };
+}
+
+export interface Parent extends Pick<MadeAuthority, 'facts' | 'certificate' | 'sign'> {}
+
+/** It issues from the moment on that its events are recorded. */
+async function makeSubordinate(
+  ports: CaPorts,
+  parent: Parent,
+  { authorityId, purpose, algorithm, name }: SubordinateOrder,
+  meta: CommandMeta,
+): Promise<MadeAuthority> {
+  const { keyId, publicKey, sign, draft } = await makeKey(ports, authorityId, algorithm, meta);
+  const { crlUrl } = parent.facts;
+  const certificate = await issueSubordinate(
+    {
+      ...name,
+      issuer: parent.certificate,
+      purpose,
+      publicKey,
+      validityDays: SUBORDINATE_VALIDITY_DAYS,
+      atMs: meta.atMs,
+      crlUrl,
+      issuerUrl: certificateAddress(crlUrl),
+    },
+    parent.sign,
+  );
+  const own = { authorityId, purpose, keyId, crlUrl: listAddress(crlUrl, authorityId) };
+  const facts = { ...own, ...anchorFacts(certificate) };
+  const issued = {
+    type: 'CertificateIssued',
+    authorityId: parent.facts.authorityId,
+    ...factsOfCertificate(certificate, keyId),
+    at: meta.atMs,
+  } as const;
+  const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at: meta.atMs } as const;
+  return {
+    facts,
+    certificate,
+    sign,
+    drafts: (from) => [
+      created(facts, meta, from),
+      draft(from + 1),
+      draftOf(certificateDecider, certificateStream(certificate.sha256), issued, meta, from + 2),
+      draftOf(issuingDecider, ISSUING_STREAM, chosen, meta, from + 3),
+    ],
+  };
+}
+
+export interface SubordinateOrder {
+  readonly authorityId: string;
+  readonly purpose: AuthorityPurpose;
+  readonly algorithm: KeyAlgorithm;
+  readonly name: AuthorityName;
+}
+
+async function makeKey(ports: CaPorts, id: string, algorithm: KeyAlgorithm, meta: CommandMeta) {
+  const key = await generateKey(ports, algorithm, { kind: 'authority', id }, 'authority', meta);
+  const sign: Signer = (scheme, tbs) => ports.keys.sign({ keyId: key.keyId, scheme, tbs });
+  return { ...key, sign };
+}
+
+const anchorFacts = (certificate: X509Certificate) => ({
+  sha256: certificate.sha256,
+  der: toBase64Url(certificate.der),
+  subject: nameText(certificate.subject),
+  notAfter: certificate.notAfterMs,
+});
+
+function created(facts: AuthorityFacts, meta: CommandMeta, index: number): Draft {
+  const event = { type: 'AuthorityCreated', ...facts, at: meta.atMs } as const;
+  return draftOf(authorityDecider, authorityStream(facts.authorityId), event, meta, index);
 }

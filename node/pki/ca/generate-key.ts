@@ -21,8 +21,7 @@ import {
   keyResidenceDecider,
 } from '#domain/pki/keys/key-residence.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import type { KeyAlgorithm, SecretPlace } from '#node/pki/keys/port.ts';
 import { type CommandMeta, draftOf, loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 

@@ -9,13 +9,15 @@ import {
   type AuthorityPurpose,
   authorityDecider,
   authorityStream,
+  type IssuedCrl,
+  linesOfIssued,
   ROOT_AUTHORITY_ID,
 } from '#domain/pki/certificates/authority.ts';
 import { ISSUING_STREAM, type IssuingAuthorities, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { signedCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { certificateAddress } from './published-addresses.ts';
 
 export interface OwnAuthority {
   readonly facts: AuthorityFacts;
@@ -60,4 +62,41 @@ export const authoritySigner = (ports: Pick<CaPorts, 'keys'>, { facts }: OwnAuth
 export function addressesOfIssuer({ facts }: OwnAuthority): { crlUrl: string; issuerUrl?: string } {
   const { crlUrl, purpose } = facts;
   return purpose === undefined ? { crlUrl } : { crlUrl, issuerUrl: certificateAddress(crlUrl) };
+}
+
+// Where partners find the lists and certificates of our authorities: all in one folder, so that a web server that publishes
+// those of the root has a place for the others.
+
+/** `http://crl.example.org/internal.crl` → `http://crl.example.org/people-1.crl` */
+export const listAddress = (rootList: string, authorityId: string): string =>
+  new URL(`${authorityId}.crl`, rootList).href;
+
+/** The authority's certificate lies beside its list (caIssuers, RFC 5280 §4.2.2.1). */
+export function certificateAddress(list: string): string {
+  const url = new URL(list);
+  url.pathname = url.pathname.replace(/(\.crl)?$/i, '.cer');
+  return url.href;
+}
+
+// The newest revocation list of an authority of ours, in DER; a long one is rebuilt from the log.
+
+const rebuilt = new WeakMap<IssuedCrl, Uint8Array>();
+
+/** Null before the first one. */
+export function listOf(authority: Extract<Authority, { status: 'active' }>): Uint8Array | null {
+  const { crl, facts } = authority;
+  if (crl === null) return null;
+  if (crl.der !== undefined) return fromBase64Url(crl.der);
+  const known = rebuilt.get(crl);
+  if (known) return known;
+  const request = {
+    issuer: readCertificate(fromBase64Url(facts.der)),
+    lines: linesOfIssued(authority),
+    number: crl.number,
+    thisUpdateMs: crl.thisUpdate,
+    nextUpdateMs: crl.nextUpdate,
+  };
+  const der = signedCrl(request, fromBase64Url(crl.signature));
+  rebuilt.set(crl, der);
+  return der;
 }

@@ -21,7 +21,7 @@ const CRL_VALIDITY_MS = 7 * DAY_MS;
 /** Of a root whose key is in a safe: S/MIME BR §4.9.7 allows twelve months for what only authorities stand below. */
 const LONG_VALIDITY_MS = 360 * DAY_MS;
 const LONG_RENEW_BEFORE_MS = LONG_VALIDITY_MS - 30 * DAY_MS; // Whenever the key is here anyway.
-/** Of a list that stands in the log as a whole: some 50 KB. Longer ones are rebuilt (own-list.ts). */
+/** Of a list that stands in the log as a whole: some 50 KB. Longer ones are rebuilt (own-authority.ts). */
 const WHOLE_LINES_MAX = 1_000;
 /** A gateway may be down over a long weekend before partners see an outdated list. */
 const RENEW_BEFORE_MS = 4 * DAY_MS;

@@ -7,17 +7,16 @@ import { randomUUID } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import { type CommandMeta, errorCode, stepOf } from '#node/storage/ledger/execute.ts';
-import { isLogAway } from '#node/storage/ledger/log-away.ts';
+import { type CommandMeta, errorCode, isLogAway, stepOf } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
 import { isIssuerRevoked, smimeEquipmentOf } from './certified-keys.ts';
 import type { CompanyKeyPorts } from './company-key.ts';
+import { renewOneOpenPgp, VALIDITY_MS } from './equip-openpgp.ts';
 import { RENEW_BEFORE_MS } from './equipment.ts';
 import { issuerFor, readAuthority } from './own-authority.ts';
 import { countPostQuantum } from './profile-in-use.ts';
-import { renewOneOpenPgp, VALIDITY_MS } from './renew-one-openpgp.ts';
 
 /** OpenPGP keys are renewed once a year, which leaves partners another year to replace their copy. */
 const OPENPGP_RENEW_BEFORE_MS = VALIDITY_MS / 2;

@@ -15,8 +15,7 @@ import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { appendSurely, type CommandMeta, draftOf, loadState, stepOf } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { subordinate } from './create-issuing.ts';
-import { makeRoot } from './make-authority.ts';
+import { makeRoot, subordinate } from './create-issuing.ts';
 import { readAuthority, readIssuing } from './own-authority.ts';
 import { ensureCrls } from './publish-crl.ts';
 

@@ -10,11 +10,10 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
 import { type Der, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { extension } from '#node/formats/crypto/x509/certificate-content.ts';
+import { extension, schemeForKey } from '#node/formats/crypto/x509/certificate-content.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { commonNameOf, mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
-import { schemeForKey } from '#node/formats/crypto/x509/issuer-scheme.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { appendSurely, type CommandMeta, execute, loadState, stepOf } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';

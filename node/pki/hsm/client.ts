@@ -6,8 +6,8 @@
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { retryingClient } from '#node/platform/ipc/retrying-client.ts';
-import { HsmError } from './hsm-error.ts';
 import type { HsmConsolePort, HsmPort } from './port.ts';
+import { HsmError } from './port.ts';
 
 /** Shorter than what the callers of `keys` wait: they shall hear what is missing. */
 const RESTART_WAIT_MS = 5_000;

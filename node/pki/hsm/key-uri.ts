@@ -1,5 +1,5 @@
 /** Names of keys in tokens: `pkcs11:token=…;serial=…;id=…;type=private` (RFC 7512). */
-import { HsmError } from './hsm-error.ts';
+import { HsmError } from './port.ts';
 
 /** Not the token: a copy of it, by which it was replaced, has another serial number, and the same keys. */
 export interface KeyName {

@@ -154,3 +154,14 @@ export interface HsmConsolePort {
   /** Tries every use with keys that are made for it and removed. */
   check(request: Record<never, never>): Promise<HsmCheck[]>;
 }
+
+/** How the `hsm` process refuses: an Error whose `code` is one of the words documented in port.ts. */
+export class HsmError extends Error {
+  readonly code: HsmErrorCode;
+  /** `message` is for operators; it names no secret and no PIN. */
+  constructor(code: HsmErrorCode, message: string) {
+    super(message);
+    this.name = 'HsmError';
+    this.code = code;
+  }
+}

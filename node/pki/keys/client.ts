@@ -7,6 +7,7 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type RetryingClient, retryingClient } from '#node/platform/ipc/retrying-client.ts';
 import { KeysError } from './keys-error.ts';
+import type { DecisionKeysPort, PdfKeysPort } from './pdf-port.ts';
 import type { KeysPort } from './port.ts';
 
 const RESTART_WAIT_MS = 15_000; // The supervisor's first back-offs and the start of the process fit into it.
@@ -73,5 +74,28 @@ export function keysClient(layout: Layout, restartWaitMs: number = RESTART_WAIT_
     openToken: (request) => call('openToken', request),
     signOrder: (request) => call('signOrder', request),
     close,
+  };
+}
+
+/** DecisionKeysPort over its socket; only a process that may read that socket's token has a way in. */
+export function decisionKeysClient(
+  layout: Pick<Layout, 'keysDecisionsSocket'>,
+): DecisionKeysPort & { close(): void } {
+  const caller = keysCaller<keyof DecisionKeysPort>(layout.keysDecisionsSocket);
+  return {
+    openRecords: (request) => caller.call('openRecords', request),
+    close: () => caller.close(),
+  };
+}
+
+/** PdfKeysPort over its socket; only a process that may read that socket's token has a way in. */
+export function pdfKeysClient(layout: Layout): PdfKeysPort & { close(): void } {
+  const caller = keysCaller<keyof PdfKeysPort>(layout.keysPdfSocket);
+  return {
+    pdfPassword: (request) => caller.call('pdfPassword', request),
+    pdfMailbox: (request) => caller.call('pdfMailbox', request),
+    webmailPassword: (request) => caller.call('webmailPassword', request),
+    webmailNameKey: (request) => caller.call('webmailNameKey', request),
+    close: () => caller.close(),
   };
 }

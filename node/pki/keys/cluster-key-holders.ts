@@ -3,7 +3,7 @@
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import type { KeyHomeState } from '#domain/cluster/key-home.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { ClusterKeyHolder } from './cluster-key-port.ts';
+import type { ClusterKeyHolder } from './port.ts';
 
 export const tokenKeyOf = ({ tokens }: KeyHomeState, node: string): Uint8Array | undefined => {
   const told = tokens.find((one) => one.node === node);

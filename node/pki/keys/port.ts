@@ -9,11 +9,10 @@
  * key is never given out (`key-stays`).
  */
 
+import type { PasswordForm } from '#domain/partners/pdf/password-form.ts';
+import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import type { PrivateKeyOperations, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { BoxSecret } from '#node/storage/spool/sealed-box.ts';
-import type { ClusterKeyPort } from './cluster-key-port.ts';
-import type { PasswordsPort } from './passwords-port.ts';
-import type { SealedSecret, SecretPlace } from './secret-shapes.ts';
 
 /** Algorithms of keys that Sealgate generates; imported keys may be of other sizes. */
 export type KeyAlgorithm =
@@ -186,4 +185,130 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
     scheme: SignatureScheme;
     tbs: Uint8Array;
   }): Promise<Uint8Array>;
+}
+
+// Secrets that stand in events, sealed: private keys and passwords.
+
+/** A secret as it stands in an event: AES-256-GCM under its subject's data key. */
+export interface SealedSecret {
+  readonly v: 1;
+  /**
+   * Whose data key: `person/<address>`, `authority/<id>`, `partner/<address>`, `connection/<id>`; `import/<keyId>` where
+   * only the imported file says whose key it is.
+   */
+  readonly subject: string;
+  /** Additional data is `stream|version|kind` of the event that will carry it. */
+  readonly nonce: Uint8Array;
+  readonly ciphertext: Uint8Array;
+}
+
+/** Names the event that will carry a sealed secret; bound as additional data, so it cannot be moved to another event. */
+export interface SecretPlace {
+  readonly stream: string;
+  readonly version: number;
+  readonly kind: string;
+}
+
+// The part of KeysPort about the cluster key: who is given it, and its replacement. Errors as in port.ts.
+
+/** A gateway that may know the cluster key. */
+export interface ClusterKeyHolder {
+  readonly node: string;
+  /** Raw X25519. */
+  readonly nodeKey: Uint8Array;
+  /** SubjectPublicKeyInfo of its security module's wrapping key; none: it has no security module. */
+  readonly tokenKey?: Uint8Array | undefined;
+}
+
+export interface ClusterKeyPort {
+  /** This gateway's raw X25519 public key: what another one seals the cluster key to. */
+  nodeKey(request: Record<never, never>): Promise<Uint8Array>;
+  /** Gives a gateway the cluster key: sealed to its node key, in the vault. Done again it is the same. */
+  giveClusterKey(request: ClusterKeyHolder): Promise<void>;
+  /**
+   * Replaces the cluster key, so that a removed gateway knows none that is in use; `holders` are all others. Asked again
+   * with the same name it goes on where it broke off. Resolves when every value is wrapped with the new key, and series
+   * `series` of the keys that every gateway knew (spool, status header) is begun.
+   */
+  replaceClusterKey(request: {
+    replacement: string;
+    series: number;
+    holders: readonly ClusterKeyHolder[];
+  }): Promise<{ wrapped: number }>;
+  /** Another gateway has begun this series: mails are sealed to it from now on. */
+  refreshSecrets(request: { series: number }): Promise<void>;
+  /** Why this gateway does not get the cluster key to where the log says; empty: nothing is in its way. */
+  keyHomeProblem(request: Record<never, never>): Promise<string>;
+  /** How far a replacement is that runs here; null when none does. */
+  replacementProgress(request: Record<never, never>): Promise<{ done: number; of: number } | null>;
+}
+
+// The part of KeysPort about partners' passwords, and the links and orders that carry them. Errors as in port.ts.
+
+/**
+ * What a token is for: answering a PDF, choosing a password after an invitation, a session of the portal; the gateway's own
+ * password for a server, which stands in the log as a token; the same for the sign-in of operators, and what their browsers
+ * hold between two steps of it.
+ */
+export type TokenPurpose =
+  | 'pdf-reply'
+  | 'pdf-invitation'
+  | 'pdf-session'
+  | 'sign-in-secret'
+  | 'sign-in-ticket'
+  | 'server-password';
+
+/** A first password, or another one, with the account's private key locked by it. */
+export interface ResetWebmailPassword {
+  readonly password: SealedSecret;
+  readonly lock: PasswordLock;
+}
+
+export interface OpenedWebmailAccount extends ResetWebmailPassword {
+  /** What the webmail servers know the account by. */
+  readonly name: string;
+  /** Raw X25519. */
+  readonly publicKey: Uint8Array;
+  readonly key: SealedSecret;
+}
+
+export interface PasswordsPort {
+  /** Makes a password for a PDF pair; only its sealed form leaves. `place` names the event that will carry it. */
+  makePdfPassword(request: {
+    form: PasswordForm;
+    bits: number;
+    subject: string;
+    place: SecretPlace;
+  }): Promise<SealedSecret>;
+  /** Seals a password that a person chose; the caller has checked it against the policy. */
+  sealPdfPassword(request: { password: string; subject: string; place: SecretPlace }): Promise<SealedSecret>;
+  /** Whether that is the password of the event `version`; counting wrong ones is the caller's. */
+  checkPdfPassword(request: { stream: string; version: number; password: string }): Promise<boolean>;
+  /** For an operator: only behind the event `showing` (PdfPasswordShown) with a reason, recorded just now. */
+  showPdfPassword(request: { stream: string; showing: number }): Promise<string>;
+  /** What the webmail servers call the mailbox for the letters of this password; also when it was erased. */
+  pdfMailboxName(request: { stream: string; version: number }): Promise<string>;
+  /** Makes the key and the first password of a partner's mailbox. `place` names the event that will carry both. */
+  openWebmailAccount(request: {
+    address: string;
+    form: PasswordForm;
+    bits: number;
+    place: SecretPlace;
+  }): Promise<OpenedWebmailAccount>;
+  /** Another password for the same key, which the event `opened` carries. */
+  resetWebmailPassword(request: {
+    stream: string;
+    opened: number;
+    form: PasswordForm;
+    bits: number;
+    place: SecretPlace;
+  }): Promise<ResetWebmailPassword>;
+  /** For the operator who has had it reset: only that of an event of this moment, by an operator, with a reason. */
+  showWebmailPassword(request: { stream: string; version: number }): Promise<string>;
+  /** Encrypts and authenticates what a link carries; opened by every gateway of the cluster. */
+  sealToken(request: { purpose: TokenPurpose; data: Uint8Array }): Promise<string>;
+  /** `malformed` for whatever was not sealed here for that purpose. */
+  openToken(request: { purpose: TokenPurpose; token: string }): Promise<Uint8Array>;
+  /** Signs an order to the external messenger (Ed25519); the public key, raw, is what the messenger knows. */
+  signOrder(request: { data: Uint8Array }): Promise<{ signature: Uint8Array; publicKey: Uint8Array }>;
 }

@@ -5,9 +5,11 @@
  * Strangers get an answer about our own only: what the gateway knows of others would tell them who our partners are.
  */
 
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type Certificate, certificateDecider } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { serialText } from '#node/formats/crypto/x509/certificate.ts';
-import type { CertificateId } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
+import { readCertificate, serialText } from '#node/formats/crypto/x509/certificate.ts';
+import type { CertificateId } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import {
@@ -16,14 +18,13 @@ import {
   writeOcspResponse,
 } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { StatusPorts } from './certificate-status.ts';
 import { certificateStatus } from './certificate-status.ts';
-import type { LogKnowledge } from './log-knowledge.ts';
+import type { LogKnowledge, SerialIndex } from './log-knowledge.ts';
 import type { CertificateStatus } from './port.ts';
-import type { RecordedCertificate } from './recorded-certificate.ts';
-import { recordedCertificate } from './recorded-certificate.ts';
 import type { ResponderIdentity } from './responder-identity.ts';
-import type { StatusPorts } from './status-question.ts';
 
 // What answers to OCSP questions need, from the log and from what other authorities say.
 
@@ -112,4 +113,32 @@ async function certStatus(
   if (revocation) return { kind: 'revoked', atMs: revocation.at, reason: revocation.reason };
   const status = await ports.statusOf(recorded.certificate, issuer);
   return status.kind === 'revoked' ? status : { kind: status.kind };
+}
+
+// A certificate of the log by its issuer and serial number, with what operators said of it.
+
+const SAME_SERIAL_MAX = 10; // Whoever issues more certificates of one number than this gets no answer.
+
+export interface RecordedCertificate {
+  readonly certificate: X509Certificate;
+  readonly state: Exclude<Certificate, { status: 'absent' }>;
+}
+
+/** Null when the log knows no such certificate. */
+async function recordedCertificate(
+  ledger: Pick<LedgerPort, 'read' | 'readStream'>,
+  certificates: SerialIndex,
+  issuer: X509Certificate,
+  serial: string,
+): Promise<RecordedCertificate | null> {
+  for (const position of [...certificates.find(serial)].slice(0, SAME_SERIAL_MAX)) {
+    const [event] = await ledger.read(position, 1);
+    if (!event) continue;
+    const state = await loadState(ledger, certificateDecider, event.stream);
+    if (state.status === 'absent' || state.facts.serial !== serial) continue;
+    const certificate = readCertificate(fromBase64Url(state.facts.der));
+    const isIssuers = certificate.issuer.key === issuer.subject.key && certificate.isSignedBy(issuer);
+    if (isIssuers) return { certificate, state };
+  }
+  return null;
 }

@@ -20,8 +20,29 @@ import { type CertificatePath, findPath } from '#node/formats/crypto/x509/path-b
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import type { FetchIssuers } from './fetched-issuers.ts';
+import type { FetchedLists } from './fetched-lists.ts';
+import type { KnownAuthorities } from './known-authorities.ts';
+import type { LocalLists } from './local-lists.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';
-import type { StatusPorts, StatusQuestion } from './status-question.ts';
+import type { Responders } from './responders.ts';
+
+// The question whether a certificate is revoked, and who may know it.
+
+export interface StatusPorts {
+  readonly authorities: Pick<KnownAuthorities, 'statusOf' | 'pool'>;
+  readonly local: LocalLists;
+  readonly lists: FetchedLists;
+  readonly responders: Responders;
+  readonly nowMs: () => number;
+}
+
+export interface StatusQuestion {
+  readonly certificate: X509Certificate;
+  readonly issuer: X509Certificate;
+  /** Of the path: who signs a list must stand below it, too. */
+  readonly anchor: X509Certificate;
+  readonly others: readonly X509Certificate[];
+}
 
 /** A large list costs 40 ms for each key that it is tried with, and strangers send certificates of any name. */
 const SIGNERS_MAX = 4;

@@ -7,7 +7,7 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import { pause } from '#node/storage/ledger/repeated-call.ts';
+import { pause } from '#node/storage/ledger/client.ts';
 import type { ValidatePort } from './port.ts';
 
 const RESTART_WAIT_MS = 10_000; // The supervisor's first back-offs and the start of the process fit into it.

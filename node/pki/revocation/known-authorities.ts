@@ -16,8 +16,8 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
-import { type CertificateId, certificateIdOf } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
+import { type CertificateId, certificateIdOf } from '#node/formats/crypto/x509/ocsp-request.ts';
+import { listOf } from '#node/pki/ca/own-authority.ts';
 import { AuthoritiesProjection } from '#projections/authorities.ts';
 import { type RecordedEvent, streamId } from '#projections/recorded-event.ts';
 import type { CertificateStatus } from './port.ts';

@@ -9,10 +9,8 @@
 import { randomBytes } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { certificateIdOf } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
-import { writeOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
-import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
-import { type OcspVerdict, ocspVerdict } from '#node/formats/crypto/x509/ocsp-verdict.ts';
+import { certificateIdOf, writeOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
+import { type OcspVerdict, ocspVerdict, readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';

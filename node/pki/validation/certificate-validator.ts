@@ -14,8 +14,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { domainsNamed } from '#node/formats/crypto/x509/domains-named.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { addressesOf, domainsNamed } from '#node/formats/crypto/x509/mail-usage.ts';
 import { pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
 import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';

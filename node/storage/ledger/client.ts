@@ -5,6 +5,8 @@
  * `disconnected`. That is safe, since every one of them is idempotent: appends by their ids, vault puts by their names.
  * A subscription goes on by itself where it was, for as long as it takes.
  */
+
+import { setTimeout as wait } from 'node:timers/promises';
 import {
   type Appended,
   type Head,
@@ -16,17 +18,10 @@ import {
 } from '#consensus/event-log.ts';
 import { decodeRecordList } from '#consensus/record-list.ts';
 import type { SignedHead } from '#consensus/signed-head.ts';
-import { type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
+import { IpcError, type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { ClusterPort } from './cluster-port.ts';
 import { type LedgerPort, SNAPSHOT_BYTES_MAX } from './port.ts';
-import {
-  isDisconnected,
-  LEDGER_WAIT_MS,
-  pause,
-  RETRY_MAX_MS,
-  RETRY_MIN_MS,
-  repeated,
-} from './repeated-call.ts';
 import type { EventPiece, LedgerCalls, LedgerStreams, SentEvents, SentPiece } from './wire.ts';
 
 export interface LedgerClient extends LedgerPort {
@@ -153,4 +148,46 @@ function followLedger(
     }
   }
   return { done: follow(), stop: () => stopping.abort() };
+}
+
+// Calls of the ledger that outlast its restart: repeated until it answers or `waitMs` is over, then `disconnected`.
+//
+// That is safe, since every one of them is idempotent.
+
+export const LEDGER_WAIT_MS = 10_000; // A ledger that was killed is back within a second; one that checks a large log needs some.
+export const RETRY_MIN_MS = 20;
+export const RETRY_MAX_MS = 100; // So late the processes go on after the ledger has started.
+
+export async function repeated<T>(ask: () => Promise<T>, waitMs: number, closed: AbortSignal): Promise<T> {
+  const untilMs = performance.now() + waitMs;
+  for (let pauseMs = RETRY_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS)) {
+    try {
+      return await ask();
+    } catch (error) {
+      if (!isDisconnected(error) || closed.aborted || performance.now() >= untilMs) throw error;
+    }
+    await pause(pauseMs, closed);
+  }
+}
+
+function isDisconnected(error: unknown): boolean {
+  return error instanceof IpcError && error.code === 'disconnected';
+}
+
+/** Ends early, and without an error, when `signal` does. */
+export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  await wait(ms, undefined, { signal }).catch(() => {});
+}
+
+/** Asks the `ledger` process whether this gateway is the one that runs a cluster-wide job. */
+export function leaderClient(socketPath: string): Pick<ClusterPort, 'leads'> & { close(): void } {
+  const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
+  const closed = new AbortController();
+  return {
+    leads: (job) => repeated(() => ipc.call('cluster.leads', { job }), LEDGER_WAIT_MS, closed.signal),
+    close() {
+      closed.abort();
+      ipc.close();
+    },
+  };
 }

@@ -4,6 +4,8 @@
  * The ULID's 80 random bits make it unique also when the clock is set back. What is made of a mail (queued copies,
  * reports, held parts) is named `<spoolId>.<more>`, so that it can be found from the mail's name.
  */
+
+import { createHash } from 'node:crypto';
 import { randomOctets } from './random-octets.ts';
 
 const CROCKFORD = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
@@ -53,4 +55,13 @@ export function spooledAtMs(spoolId: string): number | null {
   if (!SPOOL_ID.test(spoolId)) return null;
   const time = spoolId.slice(-TIME_CHARS - RANDOM_CHARS, -RANDOM_CHARS);
   return [...time].reduce((ms, char) => ms * 32 + CROCKFORD.indexOf(char), 0);
+}
+
+// An id that the same facts always give: what is sent twice has one name, and nobody's is taken for another one's.
+
+/** The time of `ulid`; instead of its random characters those of `facts`. */
+export function derivedId(ulid: string, facts: string): string {
+  const digest = createHash('sha256').update(facts).digest();
+  const random = [...digest.subarray(0, ulid.length - TIME_CHARS)];
+  return ulid.slice(0, TIME_CHARS) + random.map((octet) => CROCKFORD[octet & 31]).join('');
 }

@@ -16,7 +16,7 @@ import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
 import { recordOf } from '../../support/node/partners/webmail/store-folder.ts';

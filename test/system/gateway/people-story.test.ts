@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { DirectoryLookup } from '#domain/users/directory-lookup.ts';
+import type { DirectoryLookup } from '#domain/users/directories.ts';
 import type { Replay } from '#node/admin/features/policy/decisions/decisions-types.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';

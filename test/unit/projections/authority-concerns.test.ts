@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ActiveAuthority } from '#projections/authorities.ts';
-import { authorityConcerns } from '#projections/authority-concerns.ts';
+import { authorityConcerns } from '#projections/authorities.ts';
 
 const DAY = 86_400_000;
 const NOW = 1_000 * DAY;

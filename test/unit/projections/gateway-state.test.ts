@@ -10,9 +10,13 @@ import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { directorySchema } from '#domain/users/directories.ts';
-import { type GatewayState, gatewayState, STATE_SECTIONS } from '#projections/gateway-state.ts';
+import {
+  type GatewayState,
+  gatewayState,
+  STATE_SECTIONS,
+  sectionDifference,
+} from '#projections/gateway-state.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
-import { sectionDifference } from '#projections/state-difference.ts';
 import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';
 
 function modelsAfter(...happenings: Happening[]): ReadModels {

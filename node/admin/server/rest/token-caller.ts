@@ -1,5 +1,5 @@
 /** Who calls with a token (RFC 6750 §2.1): its maker as of now, narrowed by the token's scope and organisation. */
-import { tokenActor } from '#domain/admin/api-tokens/token-actor.ts';
+import { tokenActor } from '#domain/admin/api-tokens/api-token.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import type { AdminPorts, Caller } from '#node/admin/server/api/context.ts';
 import { Problem } from './problem.ts';

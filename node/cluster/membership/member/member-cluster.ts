@@ -30,7 +30,7 @@ import {
 } from '#node/cluster/membership/etcd/member-keys.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterMember, ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
+import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { answered, unavailable } from '#node/storage/ledger/log/quorum-answer.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { OwnLease } from './own-lease.ts';

@@ -7,9 +7,9 @@ import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { segmentsFrom } from '#node/cluster/membership/generation/log-segments.ts';
 import { type PeerClient, PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { refuseNewerLog } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
-import { refuseNewerLog } from '#node/storage/ledger/log/own-format.ts';
 
 const CATCH_UP_POLL_MS = 100;
 const CATCH_UP_TELL_MS = 5000;

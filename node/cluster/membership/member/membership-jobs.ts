@@ -7,8 +7,8 @@
  */
 
 import type { Log } from '#node/platform/runtime/log.ts';
+import { pause } from '#node/storage/ledger/client.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
-import { pause } from '#node/storage/ledger/repeated-call.ts';
 import { OwnDeparture, type OwnDeparturePorts } from './own-departure.ts';
 import { ReplacementJob, type ReplacementPorts } from './replacement-job.ts';
 

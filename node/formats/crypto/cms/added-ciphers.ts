@@ -3,6 +3,7 @@
  * Added before the first mail; what is here is announced to partners, read, and sent to those whose list names nothing else.
  */
 import type { Cipheriv, DecipherGCM } from 'node:crypto';
+import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 
 /** Parameters of the algorithm are the nonce as an OCTET STRING, as RFC 8103 §1.1 and RFC 3657 §3.1 have it. */
 export interface AddedCipher {
@@ -28,3 +29,14 @@ export const addCipher = (cipher: AddedCipher): void => void byOid.set(cipher.oi
 export const addedCipher = (oid: string): AddedCipher | null => byOid.get(oid) ?? null;
 
 export const addedCiphers = (): readonly AddedCipher[] => [...byOid.values()];
+
+// Profiles that an extension has added (node/formats/extensions/extension.ts).
+
+const byName = new Map<string, readonly AlgorithmIdentifier[]>();
+
+export const addProfile = (name: string, capabilities: readonly AlgorithmIdentifier[]): void =>
+  void byName.set(name, capabilities);
+
+export const addedProfile = (name: string): readonly AlgorithmIdentifier[] | null => byName.get(name) ?? null;
+
+export const addedProfileNames = (): readonly string[] => [...byName.keys()];

@@ -10,8 +10,7 @@ import {
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
-import { addedCipher } from './added-ciphers.ts';
-import { addedProfile } from './added-profiles.ts';
+import { addedCipher, addedProfile } from './added-ciphers.ts';
 import { transportNamed } from './choose-algorithms.ts';
 import { transportIdentifier } from './key-transport.ts';
 

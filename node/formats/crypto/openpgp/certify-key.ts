@@ -11,8 +11,14 @@ import { bodyOfPacket, joinParts, type KeyPart, keyParts } from './key-parts.ts'
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
 import { judgedAt, parsedKey } from './parsed-keys.ts';
-import { type ChosenSigner, hashFor, makeSignature, type OpenPgpSigner } from './signature-packet.ts';
-import { signedKeyOctets, signedUserIdOctets } from './signed-octets.ts';
+import {
+  type ChosenSigner,
+  hashFor,
+  makeSignature,
+  type OpenPgpSigner,
+  signedKeyOctets,
+  signedUserIdOctets,
+} from './signature-packet.ts';
 import { issuersOf, SUBPACKET, subpacket } from './subpackets.ts';
 
 export type Word = 'public' | 'local' | 'withdrawn';

@@ -12,8 +12,14 @@ import { bodyOfPacket, joinParts, type KeyPart, keyParts, ownSignature } from '.
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
 import { judgedAt, parsedKey } from './parsed-keys.ts';
-import { type ChosenSigner, hashFor, makeSignature, type OpenPgpSigner } from './signature-packet.ts';
-import { signedKeyOctets, signedUserIdOctets } from './signed-octets.ts';
+import {
+  type ChosenSigner,
+  hashFor,
+  makeSignature,
+  type OpenPgpSigner,
+  signedKeyOctets,
+  signedUserIdOctets,
+} from './signature-packet.ts';
 import { hashedSubpacketsOf, SUBPACKET, secondsOctets, subpacket } from './subpackets.ts';
 
 /** Said anew by each signature, or of the signature that said it before. */

@@ -1,7 +1,7 @@
 /**
  * Password-based encryption as PKCS#12 files use it: PBES2 (RFC 8018 §6.2) and the old ciphers of RFC 7292 appendix C.
  */
-import { createDecipheriv, pbkdf2Sync } from 'node:crypto';
+import { createDecipheriv, createHmac, hash, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
 import { type AlgorithmIdentifier, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -10,7 +10,6 @@ import { legacyCipherOf } from '#node/formats/crypto/cms/legacy-cipher.ts';
 import { rc2Library } from '#node/formats/crypto/rc2-library.ts';
 import type { PasswordForm } from './password-forms.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
-import { bmpPassword, KDF_PURPOSE, pkcs12Kdf } from './pkcs12-kdf.ts';
 
 /** A file of an attacker must not keep the process busy: half a second for the old derivation, as much for PBKDF2. */
 export const OLD_ITERATIONS_MAX = 1_000_000;
@@ -123,4 +122,125 @@ function unpadded(decrypt: () => Buffer): Buffer {
   } catch {
     throw new Pkcs12Error('wrong-password', 'does not decrypt under this password');
   }
+}
+
+// The key derivation of PKCS#12 itself (RFC 7292 appendix B): for its MAC, and for the ciphers of before PBES2.
+
+export type Pkcs12Hash = 'md5' | 'sha1' | 'sha224' | 'sha256' | 'sha384' | 'sha512';
+
+/** What the derived octets are for (§B.3). */
+export const KDF_PURPOSE = { key: 1, iv: 2, mac: 3 } as const;
+
+export interface Pkcs12KdfRequest {
+  readonly hash: Pkcs12Hash;
+  readonly purpose: (typeof KDF_PURPOSE)[keyof typeof KDF_PURPOSE];
+  /** As `bmpPassword` encodes it. */
+  readonly password: Uint8Array;
+  readonly salt: Uint8Array;
+  readonly iterations: number;
+  readonly length: number;
+}
+
+/** §B.1: UTF-16, big endian, with a terminating zero. */
+export function bmpPassword(password: string): Buffer {
+  return Buffer.from(`${password}\0`, 'utf16le').swap16();
+}
+
+/** §B.2 */
+export function pkcs12Kdf(request: Pkcs12KdfRequest): Buffer {
+  const { hash: name, purpose, password, salt, iterations, length } = request;
+  const blockBytes = name === 'sha384' || name === 'sha512' ? 128 : 64;
+  const diversifier = Buffer.alloc(blockBytes, purpose);
+  const input = Buffer.concat([repeated(salt, blockBytes), repeated(password, blockBytes)]);
+  const made: Buffer[] = [];
+  for (let have = 0; have < length; ) {
+    let block = hash(name, Buffer.concat([diversifier, input]), 'buffer');
+    for (let i = 1; i < iterations; i++) block = hash(name, block, 'buffer');
+    made.push(block);
+    have += block.length;
+    addToEach(input, repeated(block, blockBytes).subarray(0, blockBytes), blockBytes);
+  }
+  return Buffer.concat(made).subarray(0, length);
+}
+
+/** As often as it takes to fill whole blocks; nothing of nothing. */
+function repeated(octets: Uint8Array, blockBytes: number): Buffer {
+  const length = Math.ceil(octets.length / blockBytes) * blockBytes;
+  return octets.length === 0 ? Buffer.alloc(0) : Buffer.alloc(length, octets);
+}
+
+/** Each block of the input becomes (block + addend + 1) modulo its size. */
+function addToEach(input: Buffer, addend: Uint8Array, blockBytes: number): void {
+  for (let start = 0; start < input.length; start += blockBytes) {
+    let carry = 1;
+    for (let i = blockBytes - 1; i >= 0; i--) {
+      const sum = input[start + i]! + addend[i]! + carry;
+      input[start + i] = sum & 0xff;
+      carry = sum >> 8;
+    }
+  }
+}
+
+// The MAC of a PKCS#12 file: of RFC 7292 §4 with PKCS#12's own derivation, or PBMAC1 (RFC 9579).
+
+const OID_PBMAC1 = '1.2.840.113549.1.5.14';
+
+const HASHES: Readonly<Record<string, { readonly name: Pkcs12Hash; readonly bytes: number }>> = {
+  [OID.md5]: { name: 'md5', bytes: 16 },
+  [OID.sha1]: { name: 'sha1', bytes: 20 },
+  [OID.sha224]: { name: 'sha224', bytes: 28 },
+  [OID.sha256]: { name: 'sha256', bytes: 32 },
+  [OID.sha384]: { name: 'sha384', bytes: 48 },
+  [OID.sha512]: { name: 'sha512', bytes: 64 },
+};
+
+const HMACS: Readonly<Record<string, string>> = {
+  [OID.hmacWithSha1]: 'sha1',
+  [OID.hmacWithSha256]: 'sha256',
+  '1.2.840.113549.2.10': 'sha384',
+  [OID.hmacWithSha512]: 'sha512',
+};
+
+/** MacData: whether `content` was sealed under this password. */
+export function macHolds(macData: BerCursor, content: Uint8Array, password: PasswordForm): boolean {
+  const digestInfo = macData.sequence();
+  const algorithm = readAlgorithm(digestInfo);
+  const expected = digestInfo.octets();
+  const salt = macData.octets();
+  const iterations = macData.atEnd ? 1 : macData.number();
+  const equals = (mac: Uint8Array): boolean =>
+    mac.length === expected.length && timingSafeEqual(mac, expected);
+  if (algorithm.oid === OID_PBMAC1) return equals(pbmac1(algorithm, content, password));
+  const hash = HASHES[algorithm.oid];
+  if (!hash) throw new Pkcs12Error('unsupported', `MAC ${algorithm.oid}`);
+  // No password at all is written in two ways: as an empty text with its zero, and as nothing.
+  const passwords = password.text === '' ? [bmpPassword(''), Buffer.alloc(0)] : [bmpPassword(password.text)];
+  limited(iterations, OLD_ITERATIONS_MAX);
+  return passwords.some((octets) => equals(oldMac({ hash, salt, iterations, password: octets }, content)));
+}
+
+export function oldMac(
+  by: {
+    readonly hash: { readonly name: Pkcs12Hash; readonly bytes: number };
+    readonly salt: Uint8Array;
+    readonly iterations: number;
+    readonly password: Uint8Array;
+  },
+  content: Uint8Array,
+): Buffer {
+  const { hash, salt, iterations, password } = by;
+  const purpose = KDF_PURPOSE.mac;
+  const key = pkcs12Kdf({ hash: hash.name, purpose, password, salt, iterations, length: hash.bytes });
+  return createHmac(hash.name, key).update(content).digest();
+}
+
+function pbmac1({ parameters }: AlgorithmIdentifier, content: Uint8Array, password: PasswordForm): Buffer {
+  const fields = readBer(parameters ?? new Uint8Array(), TAG.sequence).children();
+  const derivation = readAlgorithm(fields);
+  const hmac = HMACS[readAlgorithm(fields).oid];
+  if (!hmac) throw new Pkcs12Error('unsupported', 'MAC algorithm of PBMAC1');
+  const bytes = createHmac(hmac, '').digest().length;
+  return createHmac(hmac, derivePbkdf2(derivation, password, bytes))
+    .update(content)
+    .digest();
 }

@@ -2,6 +2,8 @@
  * What all certificates that are issued here have in common: their content, validity, serial, and the way they are
  * signed: checked before, verified after.
  */
+
+import type { KeyObject } from 'node:crypto';
 import { createHash, randomBytes } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
@@ -25,7 +27,6 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { SignatureScheme, Signer } from '../key-operations/port.ts';
 import { readCertificate, type X509Certificate } from './certificate.ts';
 import { KEY_USAGE, type KeyUsageBit } from './extensions.ts';
-import { schemeFor } from './issuer-scheme.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 import { X509Error } from './x509-error.ts';
 
@@ -164,4 +165,22 @@ export function issuerAccess({
 /** RFC 5280 §4.2.1.13: DistributionPoint [0] → fullName [0] → URI [6]. */
 export function distributionPoint(url: string): DerNode {
   return sequence(explicit(0, explicit(0, implicit(6, ia5String(url)))));
+}
+
+// How an authority signs: the scheme that its key asks for (CA/Browser Forum S/MIME BR §7.1.3.2).
+
+const ECDSA_HASH = { prime256v1: 'sha256', secp384r1: 'sha384', secp521r1: 'sha512' } as const;
+
+export function schemeFor(issuer: X509Certificate): SignatureScheme {
+  return schemeForKey(issuer.publicKey);
+}
+
+export function schemeForKey(key: KeyObject | null): SignatureScheme {
+  const curve = key?.asymmetricKeyDetails?.namedCurve;
+  if (key?.asymmetricKeyType === 'rsa') return { scheme: 'rsa-pkcs1', hash: 'sha256' };
+  if (key?.asymmetricKeyType === 'ed25519') return { scheme: 'ed25519' };
+  if (curve !== undefined && curve in ECDSA_HASH) {
+    return { scheme: 'ecdsa', hash: ECDSA_HASH[curve as keyof typeof ECDSA_HASH] };
+  }
+  throw new X509Error('profile-violation', 'an authority key of a type that does not sign certificates');
 }

@@ -19,9 +19,8 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
-import { extension } from './certificate-content.ts';
+import { extension, schemeFor } from './certificate-content.ts';
 import { readCrl, reasonNumber } from './crl.ts';
-import { schemeFor } from './issuer-scheme.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 import { X509Error } from './x509-error.ts';
 

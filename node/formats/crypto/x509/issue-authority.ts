@@ -25,13 +25,13 @@ import {
   issueBelow,
   issuerAccess,
   keyIdentifier,
+  schemeForKey,
   signChecked,
   usageBits,
   validityFrom,
   verified,
 } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
-import { schemeForKey } from './issuer-scheme.ts';
 
 export interface AuthorityName {
   readonly commonName: string;

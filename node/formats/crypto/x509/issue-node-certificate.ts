@@ -22,13 +22,13 @@ import {
   extension,
   issueBelow,
   keyIdentifier,
+  schemeForKey,
   signChecked,
   usageBits,
   validityFrom,
   verified,
 } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
-import { schemeForKey } from './issuer-scheme.ts';
 
 const ORGANIZATION = { oid: OID.organizationName, value: 'Sealgate cluster' };
 

@@ -1,13 +1,24 @@
 /**
  * Questions to OCSP responders (RFC 6960 §4.1): written for one certificate, read as strangers send them.
  */
+
+import { createHash } from 'node:crypto';
+import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
-import { encodeDer, explicit, octetString, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import {
+  type DerNode,
+  encodeDer,
+  explicit,
+  octetString,
+  oid,
+  sequence,
+  tlv,
+} from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
+import type { X509Certificate } from './certificate.ts';
 import { reading } from './certificate.ts';
 import { extensionsIn } from './extensions.ts';
-import { type CertificateId, readCertificateId, writeCertificateId } from './ocsp-certificate-id.ts';
 import { malformed } from './x509-error.ts';
 
 const NONCE_BYTES_MAX = 128; // RFC 9654 §2.1
@@ -64,4 +75,66 @@ function readNonce(extensions: BerCursor): Uint8Array | null {
     } else if (critical) throw malformed(`extension ${type}`);
   }
   return nonce;
+}
+
+// How OCSP names a certificate (RFC 6960 §4.1.1, CertID): hashes of its issuer's name and key, and its serial number.
+
+const HASHES = { [OID.sha1]: 'sha1', [OID.sha256]: 'sha256', [OID.sha384]: 'sha384', [OID.sha512]: 'sha512' };
+type IdHash = 'sha1' | 'sha256' | 'sha384' | 'sha512';
+
+export interface CertificateId {
+  readonly hash: IdHash;
+  readonly issuerName: Uint8Array;
+  readonly issuerKey: Uint8Array;
+  /** INTEGER content octets. */
+  readonly serial: Uint8Array;
+}
+
+/** SHA-1 by default: the one that every responder knows (RFC 5019 §2.1.1). It names, and protects nothing. */
+export function certificateIdOf(
+  certificate: Pick<X509Certificate, 'issuer' | 'serialOctets'>,
+  issuer: X509Certificate,
+  hash: IdHash = 'sha1',
+): CertificateId {
+  const hashOf = (octets: Uint8Array): Buffer => createHash(hash).update(octets).digest();
+  const issuerKey = hashOf(keyBitsOf(issuer));
+  return { hash, issuerName: hashOf(certificate.issuer.der), issuerKey, serial: certificate.serialOctets };
+}
+
+/** What a KeyHash is made of: the BIT STRING of the public key without tag, length and unused bits. */
+export function keyBitsOf({ spki }: X509Certificate): Uint8Array {
+  const fields = readBer(spki).children();
+  fields.next();
+  return fields.bits().bytes;
+}
+
+export function writeCertificateId({ hash, issuerName, issuerKey, serial }: CertificateId): DerNode {
+  const type = Object.keys(HASHES).find((oid) => HASHES[oid as keyof typeof HASHES] === hash) as string;
+  return sequence(
+    algorithm(type, 'null'),
+    octetString(issuerName),
+    octetString(issuerKey),
+    tlv(TAG.integer, serial), // As it stands in the certificate: it is compared octet by octet.
+  );
+}
+
+export function readCertificateId(from: BerCursor): CertificateId {
+  const fields = from.sequence();
+  const { oid } = readAlgorithm(fields);
+  const hash = Object.hasOwn(HASHES, oid) ? (HASHES[oid as keyof typeof HASHES] as IdHash) : null;
+  if (hash === null) throw malformed(`a certificate named by the hash ${oid}`);
+  const [issuerName, issuerKey] = [fields.octets(), fields.octets()];
+  const serial = fields.next(TAG.integer).content;
+  fields.finish();
+  return { hash, issuerName, issuerKey, serial };
+}
+
+export function isSameId(a: CertificateId, b: CertificateId): boolean {
+  const same = (x: Uint8Array, y: Uint8Array): boolean => Buffer.compare(x, y) === 0;
+  return (
+    a.hash === b.hash &&
+    same(a.issuerName, b.issuerName) &&
+    same(a.issuerKey, b.issuerKey) &&
+    same(a.serial, b.serial)
+  );
 }

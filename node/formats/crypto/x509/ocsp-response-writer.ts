@@ -18,9 +18,9 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
+import { schemeFor } from './certificate-content.ts';
 import { reasonNumber } from './crl.ts';
-import { schemeFor } from './issuer-scheme.ts';
-import { type CertificateId, keyBitsOf, writeCertificateId } from './ocsp-certificate-id.ts';
+import { type CertificateId, keyBitsOf, writeCertificateId } from './ocsp-request.ts';
 import type { OcspCertStatus } from './ocsp-response.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 

@@ -6,7 +6,7 @@ import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { GREY, LIGHT, QUOTE_BOX } from '#node/formats/pdf/layout/styles.ts';
 import { type Block, type Paragraph, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { boxStyleOf, type ComputedStyle, ROOT_STYLE } from './computed-style.ts';
-import { cssWidth, POINTS_PER_PIXEL } from './css-length.ts';
+import { cssWidth, POINTS_PER_PIXEL } from './css-colour.ts';
 import { StyleSheet } from './css-rules.ts';
 import { blockOf, boxed, gap, mirrored, paragraphOf, spaced } from './element-look.ts';
 import { htmlTable } from './html-table.ts';

@@ -1,5 +1,5 @@
 /** The size that an `img` element asks for. */
-import { cssWidth } from './css-length.ts';
+import { cssWidth } from './css-colour.ts';
 
 /** In points; null for a side that is not given as an absolute length. The style overrides the attribute. */
 export function pictureSides(

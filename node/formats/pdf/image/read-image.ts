@@ -2,9 +2,10 @@
  * Octets of a picture, whatever the mail says they are, to a picture of a PDF.
  */
 import type { Buffer } from 'node:buffer';
+import { name } from '#node/formats/pdf/write/values.ts';
 import { readGif } from './gif.ts';
 import type { PdfImage } from './image.ts';
-import { readJpeg } from './jpeg.ts';
+import { exifOrientation, isDrawable, isOnItsSide, type Orientation } from './image.ts';
 import { readPng } from './png.ts';
 
 const PNG = '\x89PNG\r\n\x1a\n';
@@ -16,4 +17,62 @@ export function readImage(octets: Buffer): PdfImage | null {
   if (start === PNG) return readPng(octets);
   if (start.startsWith('\xff\xd8\xff')) return readJpeg(octets);
   return /^GIF8[79]a/.test(start) ? readGif(octets) : null;
+}
+
+// JPEG for a PDF: kept as it is (ISO 32000-2 §7.4.8); only its frame header is read (ITU-T T.81 §B.2.2), and
+// which side is up.
+
+const COLOURS: Readonly<Record<number, string>> = { 1: 'DeviceGray', 3: 'DeviceRGB', 4: 'DeviceCMYK' };
+
+/** Null for what is no JPEG that a PDF reader can draw. */
+function readJpeg(octets: Buffer): PdfImage | null {
+  let at = 2;
+  let orientation: Orientation = 1;
+  let isInverted = false; // Adobe writes CMYK the other way round.
+  while (at + 9 < octets.length) {
+    if (octets[at] !== 0xff) return null;
+    const marker = octets[at + 1]!;
+    if (marker === 0xff) {
+      at += 1;
+      continue;
+    }
+    const sizeBytes = octets.readUInt16BE(at + 2);
+    if (marker === 0xee && octets.toString('latin1', at + 4, at + 9) === 'Adobe') isInverted = true;
+    if (marker === 0xe1 && orientation === 1)
+      orientation = exifOrientation(octets.subarray(at + 4, at + 2 + sizeBytes));
+    // Baseline, extended, progressive; lossless and arithmetic frames are drawn by nobody.
+    if (marker >= 0xc0 && marker <= 0xc2) return frame(octets, at + 4, isInverted, orientation);
+    if (
+      marker === 0xda ||
+      marker === 0xd9 ||
+      (marker > 0xc2 && marker <= 0xcf && marker !== 0xc4 && marker !== 0xcc)
+    ) {
+      return null;
+    }
+    at += 2 + Math.max(2, sizeBytes);
+  }
+  return null;
+}
+
+function frame(octets: Buffer, at: number, isInverted: boolean, orientation: Orientation): PdfImage | null {
+  const height = octets.readUInt16BE(at + 1);
+  const width = octets.readUInt16BE(at + 3);
+  const colour = COLOURS[octets[at + 5] ?? 0];
+  if (octets[at] !== 8 || colour === undefined || !isDrawable(width, height)) return null;
+  const isCmyk = colour === 'DeviceCMYK';
+  const [seenWidth, seenHeight] = isOnItsSide(orientation) ? [height, width] : [width, height];
+  return {
+    width: seenWidth,
+    height: seenHeight,
+    orientation,
+    dictionary: {
+      ColorSpace: name(colour),
+      BitsPerComponent: 8,
+      Filter: name('DCTDecode'),
+      Decode: isCmyk && isInverted ? [1, 0, 1, 0, 1, 0, 1, 0] : undefined,
+    },
+    octets,
+    deflate: false,
+    mask: null,
+  };
 }

@@ -6,9 +6,9 @@ import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/tex
 import type { TypefaceShelf } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
-import type { Extent, LayoutContext } from './layout-context.ts';
 import type { Painter } from './painter.ts';
 import { fillLines, type Line, PICTURE_MIN, type PreparedParagraph, prepareParagraph } from './paragraph.ts';
+import type { Extent, LayoutContext } from './strip.ts';
 import { gapStrip, type Strip, shifted } from './strip.ts';
 import { measureTable, tableStrips } from './table.ts';
 

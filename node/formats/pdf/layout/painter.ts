@@ -2,10 +2,9 @@
  * The content of one page, in drawing operators (ISO 32000-2 §8 and §9). Places are counted from the top left.
  */
 import { Buffer } from 'node:buffer';
-import type { Orientation } from '#node/formats/pdf/image/exif-orientation.ts';
-import type { PdfImage } from '#node/formats/pdf/image/image.ts';
+import type { Orientation, PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { DocumentFont } from '#node/formats/pdf/text/document-font.ts';
-import { shownGlyphs } from '#node/formats/pdf/text/glyph-string.ts';
+import { shownGlyphs } from '#node/formats/pdf/text/document-font.ts';
 import type { Colour, Edge, Sides } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
 import type { Typeface } from '#node/formats/pdf/text/typeface.ts';

@@ -1,6 +1,10 @@
 /**
  * Strips: what layout makes of blocks. A page breaks only between two of them.
  */
+
+import type { Block } from '#node/formats/pdf/text/model.ts';
+import type { TypefaceShelf } from '#node/formats/pdf/text/typeface.ts';
+import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import type { Painter } from './painter.ts';
 
 export interface Strip {
@@ -34,3 +38,20 @@ export function shifted(
 
 export const heightOf = (strips: readonly Strip[]): number =>
   strips.reduce((sum, { height }) => sum + height, 0);
+
+// What layout needs at every depth; blocks and tables hold each other, so they reach one another through it.
+
+/** The narrowest and the widest useful width. */
+export interface Extent {
+  readonly min: number;
+  readonly max: number;
+}
+
+export interface LayoutContext {
+  readonly shelf: TypefaceShelf;
+  /** The tallest strip a page has room for. */
+  readonly pageHeight: number;
+  /** Strips of blocks one below the other, tagged below the node. */
+  layOut(blocks: readonly Block[], width: number, node: StructureNode): Strip[];
+  measure(blocks: readonly Block[]): Extent;
+}

@@ -6,8 +6,8 @@ import type { BoxStyle, Cell, Colour, Table } from '#node/formats/pdf/text/model
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { name } from '#node/formats/pdf/write/values.ts';
 import { boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
-import type { Extent, LayoutContext } from './layout-context.ts';
 import type { Painter } from './painter.ts';
+import type { Extent, LayoutContext } from './strip.ts';
 import { gapStrip, heightOf, type Strip } from './strip.ts';
 
 /** Wider tables exist in bombs only: a column would be narrower than a letter. */

@@ -9,7 +9,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import type { Directory, DirectorySettings } from '#domain/users/directories.ts';
-import { type DirectoryLookup, isPartnerOf } from '#domain/users/directory-lookup.ts';
+import { type DirectoryLookup, isPartnerOf } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';

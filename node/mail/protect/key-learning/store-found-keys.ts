@@ -15,8 +15,7 @@ import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cac
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
-import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
-import { isLogAway } from '#node/storage/ledger/log-away.ts';
+import { type CommandMeta, execute, isLogAway } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';

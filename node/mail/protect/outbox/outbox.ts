@@ -36,8 +36,7 @@ import { type PartnerCommand, partnerDecider, partnerStream } from '#domain/pki/
 import type { Layout } from '#node/platform/config/layout.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
-import { isLogAway } from '#node/storage/ledger/log-away.ts';
+import { execute, isLogAway } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const FACTS_MAX = 10_000; // Some megabytes; a day without a majority in a large house.

@@ -28,8 +28,7 @@ import {
   mailAuthentication,
 } from '#node/mail/dkim/mail-authentication.ts';
 import { keepTlsReport } from '#node/mail/protect/tls-received/store-report.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
-import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
+import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';

@@ -21,8 +21,7 @@ import { readPair, setPassword } from '#node/partners/pdf-passwords/pair-passwor
 import { registerPartner } from '#node/partners/pdf-passwords/registration.ts';
 import type { Opening, PortalDesk, Registered, SessionView } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type CommandMeta, errorCode, execute } from '#node/storage/ledger/execute.ts';
-import { isLogAway } from '#node/storage/ledger/log-away.ts';
+import { type CommandMeta, errorCode, execute, isLogAway } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { letterOf, newSession, type PortalSession, sealSession, sessionName } from './portal-session.ts';
 import { accountOfCode, checkCode, type SecondFactorParts, sendCode } from './second-factor.ts';

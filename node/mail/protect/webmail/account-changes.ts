@@ -27,8 +27,7 @@ import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-langu
 import type { Layout } from '#node/platform/config/layout.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
-import { errorCode, execute } from '#node/storage/ledger/execute.ts';
-import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import { errorCode, execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
 import type { HandOverPorts } from './hand-over-password.ts';

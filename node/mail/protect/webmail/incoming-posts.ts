@@ -25,7 +25,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { isLogAway } from '#node/storage/ledger/log-away.ts';
+import { isLogAway } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';

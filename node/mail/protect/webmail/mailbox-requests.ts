@@ -8,7 +8,7 @@ import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webm
 import { mailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
-import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import { takesNoChanges } from '#node/storage/ledger/execute.ts';
 import type { MailboxAnswer, MailboxQuestion } from '../pipeline/contracts/requests.ts';
 import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
 import { announceAt } from './notify-recipient.ts';

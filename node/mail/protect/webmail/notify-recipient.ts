@@ -11,8 +11,7 @@ import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts
 import type { AboutLetter } from '#node/partners/webmail/protocol/about-letter.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
-import { takesNoChanges } from '#node/storage/ledger/log-away.ts';
+import { execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
 import type { SenderPorts } from './notify-sender.ts';
 
 type News = Extract<Note, { note: 'waiting' | 'ending' }>;

@@ -11,7 +11,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { NamedWebmailServer } from '#projections/webmail.ts';

@@ -4,7 +4,7 @@
 
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import { IN_NO_TOKEN } from '#node/pki/keys/keys-error.ts';
-import { NO_CHANGES } from '#node/storage/ledger/log-away.ts';
+import { NO_CHANGES } from '#node/storage/ledger/execute.ts';
 
 /** The rule demands a time stamp, and no authority gives one (node/mail/protect/pipeline/protect/smime.ts). */
 const NO_TIME_STAMP = 'no-time-stamp-yet';

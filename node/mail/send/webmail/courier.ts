@@ -12,7 +12,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { NO_WEBMAIL, type WebmailServerState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
 import { type Followed, followServer } from './follow-server.ts';
 import { endedPost, openPostsFolder } from './posts-folder.ts';

@@ -11,8 +11,7 @@ import { pipeline } from 'node:stream/promises';
 import type { TLSSocket } from 'node:tls';
 import type { ZodType } from 'zod';
 import { TIME_FIELD } from '#node/partners/webmail/protocol/gateway-time.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
-import type { WebmailProblem } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailProblem, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { AnotherServer, securedSocket } from './webmail-tls.ts';
 
 const CONNECT_MS = 10_000;

@@ -4,8 +4,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { PublishedAuthorities, PublishedAuthority } from '#node/partners/key-server/questions/port.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
-import { certificateAddress } from '#node/pki/ca/published-addresses.ts';
+import { certificateAddress, listOf } from '#node/pki/ca/own-authority.ts';
 import type { ActiveAuthority } from '#projections/authorities.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

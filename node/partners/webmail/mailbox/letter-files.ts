@@ -4,7 +4,7 @@ import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import type { AttachedFile } from '#node/formats/pdf/attach.ts';
-import { attachedFiles } from '#node/formats/pdf/attached-files.ts';
+import { attachedFiles } from '#node/formats/pdf/attach.ts';
 import type { LetterParts } from './letter-parts.ts';
 import type { ReadLetter } from './read-letter.ts';
 

@@ -20,7 +20,7 @@ import {
   sentHeader,
   type WrittenForm,
 } from '#node/partners/webmail/writing/written-form.ts';
-import { derivedId } from '#node/storage/spool/derived-id.ts';
+import { derivedId } from '#node/storage/spool/spool-id.ts';
 import { serveDrafts } from './serve-drafts.ts';
 import type { Session } from './session.ts';
 import { waitingNames } from './waiting-names.ts';

@@ -7,7 +7,7 @@ import { createHash, createHmac, createPrivateKey, type JsonWebKey, type KeyObje
 import { z } from 'zod';
 import type { AcmeAccount, ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import type { ConnectorPorts, IssuerAnswer } from './connector.ts';
-import { type Exchanged, retryAfter, shortLine } from './http-answer.ts';
+import { type Exchanged, retryAfter, shortLine } from './connector.ts';
 
 const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a directory before.
 const ANSWER_BYTES_MAX = 1024 * 1024;

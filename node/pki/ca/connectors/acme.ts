@@ -20,7 +20,7 @@ import {
 } from './acme-client.ts';
 import { type OpenOrder, readOrder, writeOrder } from './acme-order.ts';
 import type { CertificateQuestion, Connector, IssuerAnswer } from './connector.ts';
-import { type Exchanged, retryAfter, shortLine } from './http-answer.ts';
+import { type Exchanged, retryAfter, shortLine } from './connector.ts';
 
 const MAIL_MS = 10 * 60_000; // The mail itself brings the order on; this finds out that the authority gave up.
 const STEP_MS = 10_000; // Until the answer has travelled, or the certificate is made.

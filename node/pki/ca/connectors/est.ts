@@ -13,7 +13,7 @@ import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { serverSignIn } from '#node/pki/keys/server-sign-in.ts';
 import type { ExchangeResult } from '#node/platform/fetch/port.ts';
 import type { Connector, ConnectorPorts, IssuerAnswer } from './connector.ts';
-import { type Exchanged, retryAfter, shortLine } from './http-answer.ts';
+import { type Exchanged, retryAfter, shortLine } from './connector.ts';
 
 // What an EST server wants of a request (RFC 7030 §4.5.2), as far as a key can follow it.
 

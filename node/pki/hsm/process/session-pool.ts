@@ -9,7 +9,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import type { ThreadAnswer, ThreadData, ThreadJob } from '#node/pki/hsm/thread/session-thread.ts';
 import type { TokenChoice } from '#node/pki/hsm/thread/token-session.ts';
 

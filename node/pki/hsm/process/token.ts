@@ -5,11 +5,10 @@
  * Some modules, as p11-kit's client, take each thread for a program of its own: then each logs in, one after the other.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
 import type { HsmConsolePort, HsmKey, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import type { Unwrapped } from '#node/pki/hsm/thread/decrypt.ts';
-import type { LoginEnd } from '#node/pki/hsm/thread/log-in.ts';
-import type { OperationName, TokenAndLacks } from '#node/pki/hsm/thread/operations.ts';
+import type { LoginEnd, OperationName, TokenAndLacks } from '#node/pki/hsm/thread/operations.ts';
 import type { ThreadAnswer, ThreadJob } from '#node/pki/hsm/thread/session-thread.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type PinSource, type RefusedPins, readPin } from './pin.ts';

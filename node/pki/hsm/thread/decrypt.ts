@@ -9,11 +9,10 @@ import { randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
 import type { KeyTransport } from '#node/formats/crypto/key-operations/port.ts';
 import { unpadKey } from '#node/formats/crypto/rsa-unwrap.ts';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
-import { HASH_PARAMETERS } from './hash-parameters.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import { privateKeyOf } from './key-pairs.ts';
 import { has } from './mechanisms.ts';
-import { CKZ_DATA_SPECIFIED } from './newer-constants.ts';
+import { CKZ_DATA_SPECIFIED, HASH_PARAMETERS } from './newer-constants.ts';
 import { CURVES, publicKeyFrom } from './public-key.ts';
 import { attributesOf, isLoggedIn, NotLoggedIn, rvOf, type TokenSession } from './token-session.ts';
 

@@ -1,8 +1,8 @@
 /** Key pairs that live in the token: made, found, removed. */
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
 import { keyUri, parseKeyUri } from '#node/pki/hsm/key-uri.ts';
 import type { HsmKey } from '#node/pki/hsm/port.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { CKM_EC_EDWARDS_KEY_PAIR_GEN, CKR_CURVE_NOT_SUPPORTED } from './newer-constants.ts';
 import { CURVES, ED25519_PARAMETERS, publicKeyOf } from './public-key.ts';

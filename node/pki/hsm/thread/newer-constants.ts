@@ -1,4 +1,6 @@
 /** Words of PKCS#11 that `pkcs11js` has no names for. */
+import pkcs11 from 'pkcs11js';
+import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
 export const CKZ_DATA_SPECIFIED = 1;
 export const CKS_RO_PUBLIC_SESSION = 0;
 export const CKS_RO_USER_FUNCTIONS = 1;
@@ -8,3 +10,14 @@ export const CKR_CURVE_NOT_SUPPORTED = 0x140;
 /** PKCS#11 3.0. */
 export const CKM_EC_EDWARDS_KEY_PAIR_GEN = 0x1055;
 export const CKM_EDDSA = 0x1057;
+
+// A hash and its mask function, as the parameters of RSA-PSS and RSA-OAEP name them.
+
+export const HASH_PARAMETERS: Readonly<Record<HashName, { readonly hashAlg: number; readonly mgf: number }>> =
+  {
+    sha1: { hashAlg: pkcs11.CKM_SHA_1, mgf: pkcs11.CKG_MGF1_SHA1 },
+    sha224: { hashAlg: pkcs11.CKM_SHA224, mgf: pkcs11.CKG_MGF1_SHA224 },
+    sha256: { hashAlg: pkcs11.CKM_SHA256, mgf: pkcs11.CKG_MGF1_SHA256 },
+    sha384: { hashAlg: pkcs11.CKM_SHA384, mgf: pkcs11.CKG_MGF1_SHA384 },
+    sha512: { hashAlg: pkcs11.CKM_SHA512, mgf: pkcs11.CKG_MGF1_SHA512 },
+  };

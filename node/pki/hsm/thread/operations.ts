@@ -1,4 +1,6 @@
 /** What a thread can be asked to do with its session. */
+
+import pkcs11 from 'pkcs11js';
 import type { HsmStatus } from '#node/pki/hsm/port.ts';
 import { deriveSharedSecret, unwrapRsa } from './decrypt.ts';
 import { guard, ignoredGuard } from './guard.ts';
@@ -18,6 +20,7 @@ import {
 } from './sealing-keys.ts';
 import { sign } from './sign.ts';
 import type { TokenSession } from './token-session.ts';
+import { isLoggedIn, rvOf } from './token-session.ts';
 
 export type TokenAndLacks = Pick<HsmStatus, 'token' | 'lacks'>;
 
@@ -50,3 +53,31 @@ export const OPERATIONS = {
 };
 
 export type OperationName = keyof typeof OPERATIONS;
+
+// One attempt to log in. Whether there may be another is for pin.ts to say: tokens lock themselves after three wrong PINs.
+
+export type LoginEnd = 'done' | 'refused' | 'locked' | 'last-try';
+
+const WRONG = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE];
+
+/** `byHand`: a person has just typed it. Nobody but a person uses up the last try that a token has left. */
+export function logIn(session: TokenSession, { pin, byHand }: { pin: string; byHand: boolean }): LoginEnd {
+  const { p11, handle, slot } = session;
+  if (isLoggedIn(session)) {
+    if (!byHand) return 'done';
+    p11.C_Logout(handle); // A typed PIN is tried, or a wrong one would seem right.
+  }
+  const { flags } = p11.C_GetTokenInfo(slot);
+  if (flags & pkcs11.CKF_USER_PIN_LOCKED) return 'locked';
+  if (flags & pkcs11.CKF_USER_PIN_FINAL_TRY && !byHand) return 'last-try';
+  try {
+    p11.C_Login(handle, pkcs11.CKU_USER, pin);
+    return 'done';
+  } catch (error) {
+    const rv = rvOf(error) ?? -1;
+    if (rv === pkcs11.CKR_USER_ALREADY_LOGGED_IN) return 'done';
+    if (rv === pkcs11.CKR_PIN_LOCKED) return 'locked';
+    if (WRONG.includes(rv)) return 'refused';
+    throw error;
+  }
+}

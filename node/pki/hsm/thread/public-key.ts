@@ -2,7 +2,7 @@
 import { createHash, createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import pkcs11, { type Handle } from 'pkcs11js';
 import { encodeDer, oid } from '#node/formats/crypto/asn1/der-writer.ts';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import { attributesOf, type TokenSession } from './token-session.ts';
 
 type CurveName = 'P-256' | 'P-384' | 'P-521';

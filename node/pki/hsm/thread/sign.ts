@@ -4,10 +4,9 @@ import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
 import { encodeDer, integer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { DIGEST_INFO } from '#node/formats/crypto/digest-info.ts';
 import type { HashName, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
-import { HASH_PARAMETERS } from './hash-parameters.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import { privateKeyOf } from './key-pairs.ts';
-import { CKM_EDDSA } from './newer-constants.ts';
+import { CKM_EDDSA, HASH_PARAMETERS } from './newer-constants.ts';
 import { CURVES } from './public-key.ts';
 import type { PrivateKey, TokenSession } from './token-session.ts';
 

@@ -5,7 +5,7 @@
  * opened anew (session-thread.ts).
  */
 import pkcs11, { type Handle, type PKCS11, type Template } from 'pkcs11js';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import {
   CKS_RO_PUBLIC_SESSION,
   CKS_RO_USER_FUNCTIONS,

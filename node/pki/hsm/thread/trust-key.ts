@@ -6,8 +6,8 @@
  * gateway, and a token has one kind of user in a process at a time.
  */
 import pkcs11 from 'pkcs11js';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import { publicKeyOf, rsaNumbers, thumbprint } from './public-key.ts';
 import { trustedObjects } from './sealing-keys.ts';
 import { syncSoftHsm } from './softhsm-files.ts';

@@ -6,8 +6,8 @@
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { KeyHome } from '#domain/cluster/key-home.ts';
-import type { ClusterKeyHolder } from '#node/pki/keys/cluster-key-port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { openClusterKeys, type SomeClusterKey, sealClusterKeys } from './cluster-key-box.ts';

@@ -13,7 +13,7 @@ import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
 import { secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
 import { ModuleUnavailableError } from '#node/platform/runtime/lazy.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { readOpenPgpSecret } from './lazy-openpgp.ts';

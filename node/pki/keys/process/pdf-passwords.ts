@@ -4,18 +4,23 @@
  * No plaintext is kept: each use reads the event and opens the secret in its place.
  */
 
-import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
+import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import { z } from 'zod';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { comparable, octetsFor, type PasswordForm, passwordOf } from '#domain/partners/pdf/password-form.ts';
 import { PDF_PASSWORD_EVENT } from '#domain/partners/pdf/pdf-pair.ts';
 import { secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import type { PdfMailbox } from '#node/pki/keys/pdf-port.ts';
+import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { boxPrivateKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { recordedSecretSchema } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
+import type { WebmailKeys } from './webmail-keys.ts';
 
 /** An operator looks at once; an old record is no leave to look again. */
 const SHOWN_WITHIN_MS = 120_000;
@@ -93,3 +98,66 @@ export class PdfPasswords {
 }
 
 const digestOf = (text: string): Buffer => createHash('sha256').update(text, 'utf8').digest();
+
+// Mailboxes for letters that went out as PDF: one for each password of a pair, which opens it as it opens the PDFs.
+//
+// Their private keys are nowhere kept. Each is derived from the data key of the pair's partner, so every gateway makes the same one
+// without a word to the others, and it is gone when the partner is erased.
+
+const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex'); // RFC 8410 §7: X25519
+const NAME_DIGITS = 32; // As that of an account.
+const KNOWN_MAX = 1000; // A lock takes a third of a second.
+
+export async function pdfMailboxName(
+  webmail: Pick<WebmailKeys, 'nameKey'>,
+  stream: string,
+  version: number,
+): Promise<string> {
+  const nameKey = await webmail.nameKey();
+  const name = createHmac('sha256', nameKey).update(`${stream}#${version}`).digest('hex');
+  nameKey.fill(0);
+  return name.slice(0, NAME_DIGITS);
+}
+
+export class PdfMailboxes {
+  readonly #passwords: Pick<PdfPasswords, 'open'>;
+  readonly #vaultKeys: Pick<VaultKeys, 'existingDataKey'>;
+  readonly #webmail: Pick<WebmailKeys, 'nameKey'>;
+  /** By stream and version; nothing in it is secret. */
+  readonly #known = new LRUCache<string, PdfMailbox>({ max: KNOWN_MAX });
+
+  constructor(
+    passwords: Pick<PdfPasswords, 'open'>,
+    vaultKeys: Pick<VaultKeys, 'existingDataKey'>,
+    webmail: Pick<WebmailKeys, 'nameKey'>,
+  ) {
+    this.#passwords = passwords;
+    this.#vaultKeys = vaultKeys;
+    this.#webmail = webmail;
+  }
+
+  /** Of the password that the event `version` of the pair's stream carries; errors as for the password. */
+  async mailbox(stream: string, version: number): Promise<PdfMailbox> {
+    const place = `${stream}#${version}`;
+    const found = this.#known.get(place) ?? (await this.#make(stream, version, place));
+    this.#known.set(place, found);
+    return found;
+  }
+
+  async #make(stream: string, version: number, place: string): Promise<PdfMailbox> {
+    const { password, made, subject } = await this.#passwords.open(stream, version);
+    const name = await pdfMailboxName(this.#webmail, stream, version);
+    const dataKey = await this.#vaultKeys.existingDataKey(subject);
+    const seed = createHmac('sha256', dataKey).update(`pdf mailbox 1\n${place}`).digest();
+    const privateKey = Buffer.concat([PKCS8_PREFIX, seed]);
+    try {
+      return {
+        name,
+        publicKey: rawPublicKey(boxPrivateKey(privateKey)),
+        lock: await lockWithPassword(password, privateKey, made),
+      };
+    } finally {
+      for (const secret of [dataKey, seed, privateKey]) secret.fill(0);
+    }
+  }
+}

@@ -5,13 +5,12 @@ import type { KeyObject } from 'node:crypto';
 import { createPrivateKey } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort } from '#node/pki/keys/port.ts';
-import type { SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort, SecretPlace } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
-import type { KeyReplacing } from './key-replacing.ts';
+import { macBy } from './cluster-secrets.ts';
 import {
   importOpenPgpKey,
   keyObjectOf,
@@ -20,15 +19,14 @@ import {
   sessionKeyOf,
   signatureValue,
 } from './lazy-openpgp.ts';
-import { checkedPrivateKey, makeKey } from './make-key.ts';
+import { checkedPrivateKey, keyFromPkcs12, keysToPkcs12, listPkcs12, makeKey } from './make-key.ts';
 import type { NodeAuthorities } from './node-authorities.ts';
 import { keyIdOf, type OpenedKey, type OpenedKeys } from './opened-keys.ts';
 import { extendedOpenPgpKey } from './openpgp-extend.ts';
 import type { MadeOpenPgpKey } from './openpgp-make.ts';
 import { openPackets } from './openpgp-packet.ts';
-import { pdfMailboxName } from './pdf-mailboxes.ts';
 import type { PdfPasswords } from './pdf-passwords.ts';
-import { keyFromPkcs12, keysToPkcs12, listPkcs12 } from './pkcs12-files.ts';
+import { pdfMailboxName } from './pdf-passwords.ts';
 import {
   decapsulateWith,
   keyOfType,
@@ -37,9 +35,9 @@ import {
   signWith,
   softwareKey,
 } from './private-operations.ts';
+import type { KeyReplacing } from './replace-cluster-key.ts';
 import { type ResidentKeys, residentKey } from './resident-keys.ts';
 import type { SealedTokens } from './sealed-tokens.ts';
-import { macBy } from './status-key.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
 
 interface Destination {

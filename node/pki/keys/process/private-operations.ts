@@ -1,11 +1,18 @@
 /**
  * What one opened private key does: sign, unwrap, agree. Signing runs in libuv's pool.
  */
-import { constants, createPublicKey, decapsulate, diffieHellman, type KeyObject } from 'node:crypto';
+import {
+  constants,
+  createPublicKey,
+  decapsulate,
+  diffieHellman,
+  type KeyObject,
+  type SignKeyObjectInput,
+  sign,
+} from 'node:crypto';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { OpenedKey } from './opened-keys.ts';
-import { signAsync } from './sign-async.ts';
 
 export type SoftwareKey = Exclude<OpenedKey, { form: 'resident' }>;
 
@@ -76,4 +83,17 @@ export function sharedSecretWith(opened: SoftwareKey, peerPublicKey: Uint8Array)
   } catch {
     throw new KeysError('malformed', 'the peer key does not fit this key');
   }
+}
+
+// A signature in libuv's pool: the event loop goes on meanwhile, and both cores sign.
+
+/** A bare key signs by PKCS#1 v1.5 if it is RSA, and in DER if it is EC. With options Node 24 throws and catches two exceptions. */
+export function signAsync(
+  hash: string | null,
+  data: Uint8Array,
+  key: KeyObject | SignKeyObjectInput,
+): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    sign(hash, data, key, (error, signature) => (error ? reject(error) : resolve(signature)));
+  });
 }

@@ -4,9 +4,8 @@ import { z } from 'zod';
 import { PASSWORD_FORMS } from '#domain/partners/pdf/password-form.ts';
 import { ACCOUNT_OPENED, PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
-import type { DecisionKeysPort } from '#node/pki/keys/decisions-port.ts';
 import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-shapes.ts';
-import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ForGatewaysPort } from '#node/pki/keys/resident-port.ts';
 

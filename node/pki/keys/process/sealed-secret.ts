@@ -8,7 +8,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
 
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;

@@ -15,7 +15,7 @@ import {
   sign,
 } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { TokenPurpose } from '#node/pki/keys/passwords-port.ts';
+import type { TokenPurpose } from '#node/pki/keys/port.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const VERSION = 1;

@@ -9,8 +9,7 @@
 import { hsmClient } from '#node/pki/hsm/client.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { leaderClient } from '#node/storage/ledger/leader-client.ts';
+import { leaderClient, ledgerClient } from '#node/storage/ledger/client.ts';
 import { runKeys } from './run-keys.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {

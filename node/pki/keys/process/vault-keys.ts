@@ -10,7 +10,7 @@
 import { randomBytes } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
-import type { SealedSecret, SecretPlace } from '../secret-shapes.ts';
+import type { SealedSecret, SecretPlace } from '../port.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import { openSecret, type SecretForm, sealSecret } from './sealed-secret.ts';
 

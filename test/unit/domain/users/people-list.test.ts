@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { entryKey, type ListEntry, listChange } from '#domain/users/list-entry.ts';
+import { entryKey, type ListEntry, listChange, packed, unpacked } from '#domain/users/list-entry.ts';
 import { groupCircles, withGroupsAbove } from '#domain/users/nested-groups.ts';
-import { packed, unpacked } from '#domain/users/packed-entries.ts';
 import { type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { seatsConcern, seatsDecider } from '#domain/users/seats.ts';
 import { specification } from '../specification.ts';

@@ -1,9 +1,13 @@
 /** Requests for consent and its policy, from the read models; changes by their deciders. */
 
-import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
+import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
-import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/admin/approvals/consent-policy.ts';
-import { CHOSEN_ACTS, mayApprove } from '#domain/admin/approvals/guarded-acts.ts';
+import {
+  CHOSEN_ACTS,
+  CONSENT_POLICY_STREAM,
+  consentPolicyDecider,
+  mayApprove,
+} from '#domain/admin/approvals/consent-policy.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { type PortParts, perform, seen } from '#node/admin/server/api/service-deps.ts';
 import { meantBy } from '#node/admin/server/api/short-id.ts';

@@ -4,8 +4,8 @@
  * The command line on the machine needs none: whoever has it has the data folder, and may be the only one left.
  */
 
-import { personBehind } from '#domain/admin/api-tokens/token-actor.ts';
-import type { ChosenAct } from '#domain/admin/approvals/guarded-acts.ts';
+import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
+import type { ChosenAct } from '#domain/admin/approvals/consent-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 

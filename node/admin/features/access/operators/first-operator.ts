@@ -5,7 +5,7 @@ import { randomUUID } from 'node:crypto';
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { readsFormat } from '#node/storage/ledger/log/own-format.ts';
+import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { hashPassword, readablePassword } from './password.ts';
 

@@ -1,6 +1,6 @@
 /** Procedures about custom roles, and the permissions that they are made of. */
 import { z } from 'zod';
-import { OWN_ROLE_NAME } from '#domain/admin/operators/own-role.ts';
+import { OWN_ROLE_NAME } from '#domain/admin/operators/role.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import type { RolesPort } from './roles-types.ts';

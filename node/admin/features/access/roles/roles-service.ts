@@ -1,5 +1,5 @@
 /** Custom roles from the read models; changes by their decider. */
-import { ownRoleDecider, ownRoleStream } from '#domain/admin/operators/own-role.ts';
+import { ownRoleDecider, ownRoleStream } from '#domain/admin/operators/role.ts';
 import { type PortParts, perform, seen } from '#node/admin/server/api/service-deps.ts';
 import type { RolesPort } from './roles-types.ts';
 

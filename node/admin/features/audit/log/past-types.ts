@@ -1,7 +1,7 @@
 /** The gateway at past moments. A moment is written as `node/admin/audit/moment.ts` reads it; one that the log lacks is refused as `unknown`. */
 import type { ChangeRow } from '#node/admin/audit/row-causes.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import type { RowDifference } from '#projections/state-difference.ts';
+import type { RowDifference } from '#projections/gateway-state.ts';
 import type { Progress } from './fold-cache.ts';
 
 export type PastReach = Pick<AdminContext, 'ports' | 'trace'>;

@@ -7,7 +7,7 @@ import { seatsConcern } from '#domain/users/seats.ts';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type { DirectoryConcern } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { needOf } from '#node/host/supervisor/process-table.ts';
-import type { AuthorityConcern } from '#projections/authority-concerns.ts';
+import type { AuthorityConcern } from '#projections/authorities.ts';
 import type { GatewayStatus } from './status-types.ts';
 import { type WebmailAlarm, webmailAlarms } from './webmail-alarms.ts';
 

@@ -16,13 +16,13 @@ import { type LineState, readLineState } from '#node/mail/protect/spool/pipeline
 import { lastDoubt } from '#node/mail/receive/cloud/unverified-connections.ts';
 import { endingSoon, endingsOf } from '#node/pki/ca/endings.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
-import { wrongCertificateFiles } from '#node/pki/tls/given-certificate.ts';
+import { wrongCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
 import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';
-import { authorityConcerns } from '#projections/authority-concerns.ts';
+import { authorityConcerns } from '#projections/authorities.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { undecidedKeys } from '#projections/undecided-keys.ts';
 import type { GatewayStatus, ProcessStatus, StatusPort } from './status-types.ts';

@@ -11,7 +11,7 @@ import type { LineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import type { EndingRow } from '#node/pki/ca/endings.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import type { IgnoredSetting } from '#node/platform/config/settings.ts';
-import type { AuthorityConcern } from '#projections/authority-concerns.ts';
+import type { AuthorityConcern } from '#projections/authorities.ts';
 import type { WebmailHealth } from './webmail-health.ts';
 
 export interface ProcessStatus {

@@ -20,7 +20,7 @@ import { type PersonCommand, personDecider, personStream } from '#domain/users/p
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts, refusal } from '#node/admin/server/api/service-deps.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import type { SealedSecret, SecretPlace } from '#node/pki/keys/secret-shapes.ts';
+import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
 export interface Destination {

@@ -2,7 +2,7 @@
 export const openPgpKeys = () => import('#node/formats/crypto/openpgp/public-key.ts');
 export const openPgpAbilities = () => import('#node/formats/crypto/openpgp/key-abilities.ts');
 export const openPgpEquipment = () => import('#node/pki/ca/equip-openpgp.ts');
-export const oneOpenPgpRenewal = () => import('#node/pki/ca/renew-one-openpgp.ts');
+export const oneOpenPgpRenewal = () => import('#node/pki/ca/equip-openpgp.ts');
 export const openPgpCertification = () => import('#node/formats/crypto/openpgp/certify-key.ts');
 export const openPgpRenewal = () => import('#node/formats/crypto/openpgp/renew-key.ts');
 export const openPgpMerging = () => import('#node/formats/crypto/openpgp/newer-copy.ts');

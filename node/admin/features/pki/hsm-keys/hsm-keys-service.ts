@@ -10,7 +10,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
 import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { readKeyResidence } from '#node/pki/ca/generate-key.ts';
 import { profileFor } from '#node/pki/ca/profile-in-use.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';

@@ -3,7 +3,7 @@
  * draft of the rules on the newest ones. The only place where a record is open.
  */
 import { decisionIn } from '#domain/policy/decision-record.ts';
-import { decisionKeysClient } from '#node/pki/keys/decisions-client.ts';
+import { decisionKeysClient } from '#node/pki/keys/client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { linesOfRecords, type RecordFile, recordFilesIn } from '#node/storage/decisions/record-file.ts';
 import {

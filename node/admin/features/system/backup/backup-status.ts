@@ -1,5 +1,5 @@
 /** How this gateway stands with its backups, by the log. */
-import { isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-times.ts';
+import { isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
 import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import type { BackupState } from './backup-types.ts';
 

@@ -1,6 +1,7 @@
 /** Removes this gateway's old backups after a new one has passed its test. The last ones that have passed theirs stay. */
+
+import { expiredBackups, KEPT_MIN } from '#domain/admin/backup/backup-plan.ts';
 import { backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
-import { expiredBackups, KEPT_MIN } from '#domain/admin/backup/backup-times.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import type { PortParts } from '#node/admin/server/api/service-deps.ts';

@@ -23,7 +23,7 @@ import {
   troubleOf,
 } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
-import { type Exchanged, shortLine } from '#node/pki/ca/connectors/http-answer.ts';
+import { type Exchanged, shortLine } from '#node/pki/ca/connectors/connector.ts';
 import type { StandingOrder } from './acme-order.ts';
 import { identityIn, type ServerIdentity } from './uploaded-files.ts';
 

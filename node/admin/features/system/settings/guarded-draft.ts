@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { givenCertificate, TLS_PARTS } from '#node/pki/tls/given-certificate.ts';
+import { givenCertificate, TLS_PARTS } from '#node/pki/tls/listener-certificate.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import { draftSettings, type SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';

@@ -12,7 +12,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { metaOf, type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { TRY_OUT_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-settings.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { type CheckParts, checkAnswers } from './check-answers.ts';

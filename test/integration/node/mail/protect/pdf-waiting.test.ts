@@ -23,7 +23,7 @@ import { type PdfPasswordPorts, pdfPasswords } from '#node/mail/protect/pdf/pdf-
 import { pdfMailings } from '#node/mail/protect/pdf/pdf-reminders.ts';
 import type { PdfWaitPorts } from '#node/mail/protect/pdf/pending-passwords.ts';
 import type { PdfPasswordQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
+import { pdfKeysClient } from '#node/pki/keys/client.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

@@ -23,7 +23,7 @@ import {
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import { type ChangePorts, tellAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
 import { mailboxAnswers } from '#node/mail/protect/webmail/mailbox-requests.ts';
-import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
+import { pdfKeysClient } from '#node/pki/keys/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';

@@ -12,7 +12,7 @@ import {
   readPair,
   setPassword,
 } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
+import { pdfKeysClient } from '#node/pki/keys/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import {
   AT,

@@ -19,7 +19,7 @@ import {
   resetAccount,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
-import { pdfKeysClient } from '#node/pki/keys/pdf-client.ts';
+import { pdfKeysClient } from '#node/pki/keys/client.ts';
 import {
   meta,
   type ScratchGateway,

@@ -12,7 +12,7 @@ import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readDelivery } from '#node/partners/webmail/link/read-delivery.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {

@@ -17,8 +17,7 @@ import { handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts'
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
+import { issuerFor, listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { type SessionPool, sessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { hsmToken, type Token } from '#node/pki/hsm/process/token.ts';

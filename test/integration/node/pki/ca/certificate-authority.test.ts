@@ -17,8 +17,7 @@ import { listVerdict, signedList } from '#node/formats/crypto/x509/list-verdict.
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
+import { issuerFor, listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   AT,

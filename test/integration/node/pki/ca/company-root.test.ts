@@ -14,8 +14,7 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { readAuthority } from '#node/pki/ca/own-authority.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
+import { listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   meta,

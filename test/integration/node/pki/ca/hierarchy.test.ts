@@ -9,8 +9,13 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, type OwnAuthority, readAuthority, readIssuing } from '#node/pki/ca/own-authority.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
+import {
+  issuerFor,
+  listOf,
+  type OwnAuthority,
+  readAuthority,
+  readIssuing,
+} from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   meta,

@@ -4,8 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { authorityDecider, authorityStream, type EndingSerial } from '#domain/pki/certificates/authority.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { readAuthority } from '#node/pki/ca/own-authority.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
+import { listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {

@@ -9,8 +9,7 @@ import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/ce
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { issuedAt } from '#node/pki/ca/equipment.ts';
-import { readAuthority } from '#node/pki/ca/own-authority.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
+import { listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { reissueStep } from '#node/pki/ca/run-reissue.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';

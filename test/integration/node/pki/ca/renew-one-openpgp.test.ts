@@ -12,8 +12,7 @@ import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprin
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
-import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
-import { renewOneOpenPgp } from '#node/pki/ca/renew-one-openpgp.ts';
+import { equipOpenPgp, renewOneOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {

@@ -5,8 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { listOf } from '#node/pki/ca/own-list.ts';
+import { issuerFor, listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   AT,

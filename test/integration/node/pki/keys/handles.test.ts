@@ -9,8 +9,8 @@ import { after, before, beforeEach, describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { keyRecordDecider, keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
 import { type HandleSearch, handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
 import {

@@ -15,7 +15,7 @@ import { KEY_HOME_STREAM, type KeyHome, keyHomeDecider, missingForTokens } from 
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { hsmClient } from '#node/pki/hsm/client.ts';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';

@@ -1,7 +1,7 @@
 /** A security module as the `keys` process sees it, that can be taken away: for what happens around it. */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import { makeKey } from '#node/pki/keys/process/make-key.ts';
 import { sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { ResidentParts } from '#node/pki/keys/process/resident-keys.ts';

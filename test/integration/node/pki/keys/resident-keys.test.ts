@@ -16,7 +16,7 @@ import {
   residentKeyRoute,
 } from '#node/cluster/peer/resident-key-route.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import { HsmError } from '#node/pki/hsm/hsm-error.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
 import type { MadeInHsm } from '#node/pki/keys/port.ts';
 import { ResidentKeys, residentKey } from '#node/pki/keys/process/resident-keys.ts';
 import type { AskGateways } from '#node/pki/keys/resident-port.ts';

@@ -14,7 +14,7 @@ import {
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { certificateIdOf, isSameId } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
+import { certificateIdOf, isSameId } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { authoritySigner, issuerFor } from '#node/pki/ca/own-authority.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';

@@ -9,8 +9,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { type CertificateId, certificateIdOf } from '#node/formats/crypto/x509/ocsp-certificate-id.ts';
 import {
+  type CertificateId,
+  certificateIdOf,
   type OcspRequest,
   readOcspRequest,
   writeOcspRequest,

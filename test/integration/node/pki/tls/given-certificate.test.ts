@@ -6,7 +6,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { givenCertificate, wrongCertificateFiles } from '#node/pki/tls/given-certificate.ts';
+import { givenCertificate, wrongCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { portProblem } from '#node/platform/config/start-problem.ts';

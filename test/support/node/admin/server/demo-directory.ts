@@ -6,8 +6,8 @@ import { planImport } from '#node/admin/features/users/directory/plan-import.ts'
 import { personView } from '#node/admin/features/users/directory/user-view.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
-import { DirectoriesProjection } from '#projections/directories.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
+import { DirectoriesProjection } from '#projections/key-search.ts';
 import { PolicyProjection } from '#projections/policy.ts';
 
 const STAFF = `Mail;Department;Groups

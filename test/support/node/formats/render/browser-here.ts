@@ -1,6 +1,5 @@
 /** Debian's Chromium as the second renderer, without a process around it; shut in as far as this machine allows. */
-import { printOnce } from '#node/formats/render/chromium.ts';
-import { confinementHere } from '#node/formats/render/confinement.ts';
+import { confinementHere, printOnce } from '#node/formats/render/chromium.ts';
 import type { PrintPages } from '#node/formats/render/port.ts';
 
 export const CHROMIUM = process.env.SEALGATE_TEST_CHROMIUM ?? '/usr/bin/chromium';

@@ -17,7 +17,7 @@ import { openPostBox, type PostBox } from '#node/partners/webmail/store/post-box
 import type { LostItem } from '#node/partners/webmail/store/sweep.ts';
 import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { readWebmailState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
 import { freePort } from '../../../free-port.ts';
 

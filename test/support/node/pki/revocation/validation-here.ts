@@ -1,5 +1,6 @@
 /** What the `validate` process answers, in this process and without a network. */
 
+import type { StatusPorts } from '#node/pki/revocation/certificate-status.ts';
 import { validation } from '#node/pki/revocation/certificate-status.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
@@ -7,7 +8,6 @@ import { fetchedLists } from '#node/pki/revocation/fetched-lists.ts';
 import { KnownAuthorities } from '#node/pki/revocation/known-authorities.ts';
 import type { ListFolder } from '#node/pki/revocation/list-folder.ts';
 import { responders } from '#node/pki/revocation/responders.ts';
-import type { StatusPorts } from '#node/pki/revocation/status-question.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 
 const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;

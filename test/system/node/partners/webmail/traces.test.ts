@@ -13,7 +13,7 @@ import { mailboxOf } from '#node/partners/webmail/front-end/visitor.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { until } from '../../../../support/gateway/until.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PlannedBackups } from '#domain/admin/backup/backup-plan.ts';
-import { expiredBackups, isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-times.ts';
+import { expiredBackups, isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
 
 /** In March 2027, whose first day is a Monday. */
 const at = (day: number, hour: number, minute = 0): number => Date.UTC(2027, 2, day, hour, minute);

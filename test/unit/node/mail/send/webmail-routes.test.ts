@@ -12,7 +12,7 @@ import { openWebmailWays, waitsForWebmail } from '#node/mail/send/webmail-routes
 import { answerOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import type { FollowingMail, QueueHeader } from '#node/storage/queue/queue-header.ts';
-import type { WebmailFile } from '#node/storage/queue/webmail-file.ts';
+import type { WebmailFile } from '#node/storage/queue/webmail-state.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 

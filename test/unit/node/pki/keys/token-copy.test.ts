@@ -4,8 +4,12 @@ import { it } from 'node:test';
 import pino from 'pino';
 import { KEY_HOME_STREAM, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { KeyHomeChore, type KeyHomePorts } from '#node/pki/keys/process/key-home-chore.ts';
-import { OwnToken, type OwnTokenPorts } from '#node/pki/keys/process/own-token.ts';
+import {
+  KeyHomeChore,
+  type KeyHomePorts,
+  OwnToken,
+  type OwnTokenPorts,
+} from '#node/pki/keys/process/key-home-chore.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
 

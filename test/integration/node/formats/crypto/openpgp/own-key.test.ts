@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { encryptKey, generateKey, PacketList, readPrivateKey } from 'openpgp';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
-import { unpadSessionKey } from '#node/pki/keys/process/openpgp-unpad.ts';
+import { unpadSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
 import { OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
 
 describe('an OpenPGP key of ours', () => {
