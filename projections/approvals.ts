@@ -8,8 +8,8 @@ import {
   approvalDecider,
   isOpen,
 } from '#domain/admin/approvals/approval.ts';
-import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/consent-policy.ts';
-import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/admin/approvals/consent-policy.ts';
+import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
+import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';

@@ -2,9 +2,9 @@
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { DirectoryNames } from '#domain/policy/directory-names.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
 import { type GroupWay, groupCircles, waysToGroups, withGroupsAbove } from '#domain/users/nested-groups.ts';
-import { idsOf, isAddress, isGroupAddress } from '#domain/users/other-names.ts';
 import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 

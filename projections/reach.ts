@@ -3,7 +3,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type Reach, reachDecider, withoutTag } from '#domain/pki/partners/reach.ts';
+import { type Reach, reachDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
 import { CategoryProjection } from './folds.ts';
 
 export interface AssignedKey {

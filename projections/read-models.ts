@@ -17,13 +17,6 @@ import { DkimProjection } from './dkim.ts';
 import { ErasuresProjection } from './erasures.ts';
 import { ExternalIssuingProjection } from './external-issuing.ts';
 import { GatewaysProjection } from './gateways.ts';
-import {
-  AlarmChannelsProjection,
-  DirectoriesProjection,
-  DoorProjection,
-  KeySearchProjection,
-  TimeStampsProjection,
-} from './key-search.ts';
 import { NoticesProjection } from './notices.ts';
 import { OperatorsProjection, OwnRolesProjection } from './operators.ts';
 import { OrganisationsProjection } from './organisations.ts';
@@ -36,6 +29,13 @@ import { PolicyProjection } from './policy.ts';
 import { ReachProjection } from './reach.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 import { SignInProjection } from './sign-in.ts';
+import {
+  AlarmChannelsProjection,
+  DirectoriesProjection,
+  DoorProjection,
+  KeySearchProjection,
+  TimeStampsProjection,
+} from './single-streams.ts';
 import { type TextStore, textsInMemory } from './text-store.ts';
 import { UpgradeProjection } from './upgrade.ts';
 import { WebmailProjection } from './webmail.ts';

@@ -17,7 +17,7 @@ import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing
 import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
 import { REISSUE_STREAM, reissueDecider } from '#domain/pki/certificates/reissue.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
-import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-residence.ts';
+import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-storage-policy.ts';
 import { SEATS_STREAM, seatsDecider } from '#domain/users/seats.ts';
 import { evolve, type Fold } from './folds.ts';
 import type { RecordedEvent } from './recorded-event.ts';

@@ -2,7 +2,7 @@
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import type { OutlookOnly } from '#domain/formats/tnef/unpack-mail.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import { withoutSteering } from '#domain/kernel/text/bidi.ts';
 import { statusTexts } from './status-texts.ts';
 
 export interface Conversions {

@@ -7,7 +7,7 @@
  */
 
 import { attributesOf, decodeReferences, htmlTokens, REFERENCE } from '#domain/formats/html/html-tokens.ts';
-import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import { withoutSteering } from '#domain/kernel/text/bidi.ts';
 import { isSafeValue, SafeStyles } from './html-style.ts';
 
 const names = (list: string): ReadonlySet<string> => new Set(list.split(' '));

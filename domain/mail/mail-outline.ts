@@ -6,7 +6,7 @@ import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import { withoutSteering } from '#domain/kernel/text/bidi.ts';
 import { protectionOf } from './protection-kind.ts';
 import type { Technology } from './verdict.ts';
 

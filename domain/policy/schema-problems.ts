@@ -1,6 +1,6 @@
 /** What a schema refuses in a rule book, in words that name the mistake and not the schema. */
 import type { z } from 'zod';
-import { valueProblem } from '#domain/kernel/text/value-problem.ts';
+import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 
 export interface RuleBookProblem {
   /** Path into the rule book, e.g. `rules.2.passes.0.actions.1`. */

@@ -8,7 +8,7 @@
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type GuardedAct, mayApprove } from './consent-policy.ts';
+import { type GuardedAct, mayApprove } from './approval-policy.ts';
 
 export const approvalStream = (approvalId: string): string => `approval/${approvalId}`;
 

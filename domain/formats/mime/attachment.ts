@@ -2,7 +2,7 @@
  * Which parts of a mail are attachments to a person's eye, and what they are called.
  */
 
-import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import { withoutSteering } from '#domain/kernel/text/bidi.ts';
 import { decodeEncodedWords } from './encoded-word.ts';
 import { firstValue } from './header.ts';
 import { parseParameterised } from './parameters.ts';

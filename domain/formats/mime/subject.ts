@@ -2,7 +2,7 @@
  * Subject lines: decoded text, and the commands in braces that senders give in them.
  */
 
-import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import { withoutSteering } from '#domain/kernel/text/bidi.ts';
 import { decodeEncodedWords, decodeLikeOthers } from './encoded-word.ts';
 import { firstValue, type Header } from './header.ts';
 

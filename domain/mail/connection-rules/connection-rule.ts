@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
-import { valueProblem } from '#domain/kernel/text/value-problem.ts';
+import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { dnsChecksSchema } from './dns-checks.ts';
 
 const RULES_MAX = 500;

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { fillWords, prose, wordsIn } from '#domain/kernel/text/own-texts.ts';
+import { fillWords, prose, wordsIn } from '#domain/kernel/text/custom-texts.ts';
 
 /** The template of domains that have none. */
 export const ALL_DOMAINS = '*';

@@ -7,7 +7,7 @@ import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
 import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { isolated } from '#domain/kernel/text/direction.ts';
+import { isolated } from '#domain/kernel/text/bidi.ts';
 
 export interface MailHeading {
   readonly from: string;

@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
-import { prose } from '#domain/kernel/text/own-texts.ts';
+import { prose } from '#domain/kernel/text/custom-texts.ts';
 
 /** The template of domains that have none. */
 export const DEFAULT_TEMPLATE = '*';

@@ -3,8 +3,8 @@
  *
  * Texts are filled in by replacing a few known words in braces, once; nothing in them is evaluated.
  */
-import { isolated } from '#domain/kernel/text/direction.ts';
-import { fillWords } from '#domain/kernel/text/own-texts.ts';
+import { isolated } from '#domain/kernel/text/bidi.ts';
+import { fillWords } from '#domain/kernel/text/custom-texts.ts';
 
 export type PdfLanguage = 'en' | 'de' | 'nl' | 'fr';
 export const PDF_LANGUAGES: readonly PdfLanguage[] = ['en', 'de', 'nl', 'fr'];

@@ -2,7 +2,7 @@
  * The notices about webmail. Those for a recipient name the sender and say nothing about the content of a message.
  */
 import type { Language } from '#domain/kernel/language.ts';
-import { isolated } from '#domain/kernel/text/direction.ts';
+import { isolated } from '#domain/kernel/text/bidi.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 import { dayInWords, inWords, sizeInWords } from '../pdf/date-words.ts';
 

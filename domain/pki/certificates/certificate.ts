@@ -2,7 +2,7 @@
  * Life of one X.509 certificate, ours or a partner's: known, trusted or not, revoked.
  *
  * Stream `certificate/<sha256>`. Trust follows where it came from; which one of several an address
- * uses is chosen in `choice.ts`.
+ * uses is chosen in `certificate-selection.ts`.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';

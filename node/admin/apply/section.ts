@@ -1,7 +1,7 @@
 /** One part of the file of `sealgate apply`: how it is read from a gateway, and which steps lead to what the file says. */
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
-import { valueProblem } from '#domain/kernel/text/value-problem.ts';
+import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { isMapping } from './difference.ts';
 

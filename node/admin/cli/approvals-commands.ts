@@ -1,5 +1,5 @@
 /** `sealgate approvals …`: what waits for the consent of a second operator, and for what it is demanded. */
-import { CHOSEN_ACTS } from '#domain/admin/approvals/consent-policy.ts';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import type { ApprovalRow, ConsentPolicy } from '#node/admin/features/access/approvals/approvals-types.ts';
 import { type Command, needed, table, timeText, UsageError } from './command.ts';
 

@@ -1,6 +1,6 @@
 /** `sealgate certs ending`: what ends within some days, and who has to do something. */
 
-import type { EndingRow } from '#node/pki/ca/endings.ts';
+import type { EndingRow } from '#node/pki/ca/expiries.ts';
 import { type Command, table, timeText, typedNumber, UsageError } from './command.ts';
 import { longList, pagedRows, shownOf } from './list-options.ts';
 

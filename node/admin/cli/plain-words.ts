@@ -1,7 +1,7 @@
 /** Reasons of the mail trace for people: their codes as words. `--json` keeps the codes. */
 
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import type { Candidate, Choice } from '#domain/pki/certificates/choice.ts';
+import type { Candidate, Choice } from '#domain/pki/certificates/certificate-selection.ts';
 
 const FAILURES: Readonly<Record<FailureName, string>> = {
   'recipient-key-missing': 'no key or certificate of the recipient to encrypt with',

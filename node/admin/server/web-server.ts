@@ -26,8 +26,8 @@ import {
 import { serveMachines } from '#node/admin/server/rest/rest-server.ts';
 import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
 import { type Publications, servePublications } from '#node/partners/key-server/lists/serve-publications.ts';
+import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
-import { OpenConnections } from '#node/pki/tls/open-connections.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import { ownSocket } from '#node/platform/ipc/own-socket.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';

@@ -1,5 +1,5 @@
 /** What `web` of this gateway asks its `peer` process to do with the others: names and parameters in one place. */
-import type { AskGateways } from '#node/pki/keys/resident-port.ts';
+import type { AskGateways } from '#node/pki/keys/forwarding-port.ts';
 
 /** A question to another gateway about traces: a page that is read must not wait long for one that is gone. */
 export const PEER_QUERY_TIMEOUT_MS = 3000;
@@ -16,6 +16,6 @@ export interface OthersCalls {
   drain: { node: string };
   /** Gives the messages of that gateway that have no copy; null when it did not answer. */
   uncopied: { node: string };
-  /** Of `keys`. Rejects with KeysError (node/pki/keys/resident-port.ts). */
+  /** Of `keys`. Rejects with KeysError (node/pki/keys/forwarding-port.ts). */
   residentKey: AskGateways;
 }

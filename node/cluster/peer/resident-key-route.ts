@@ -7,8 +7,8 @@
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { type AskGateways, answerMs, type ResidentAnswer } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
-import { type AskGateways, answerMs, type ResidentAnswer } from '#node/pki/keys/resident-port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';

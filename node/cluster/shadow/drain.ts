@@ -18,7 +18,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { DrainHolds } from './drain-holds.ts';
 import type { DrainState } from './drain-protocol.ts';

@@ -6,7 +6,7 @@
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { goneFromQueue } from '#node/storage/queue/queue-tools.ts';
+import { goneFromQueue } from '#node/storage/queue/queue-listing.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { namesIn, originalOf } from './local-messages.ts';
 import type { OwnSpool } from './own-spool.ts';

@@ -6,8 +6,8 @@
  * pipeline, has not been tried yet, or is a report or notice, and the folders are read in the order in which parts move.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined, type QueuedState } from '#node/storage/queue/queue-state.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { heldMails, isDamaged, STOPPED, sealedOf } from '#node/storage/spool/hold-folder.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { namesIn } from './local-messages.ts';

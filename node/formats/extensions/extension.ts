@@ -6,7 +6,7 @@
  *         right to files, network or other programs, which is tried before the gateway starts.
  * Errors: whatever is wrong with it stops the start. `encrypt` and `decrypt` never throw for octets of the right length.
  */
-import type { AddedCipher } from '#node/formats/crypto/cms/added-ciphers.ts';
+import type { AddedCipher } from '#node/formats/crypto/cms/extension-registry.ts';
 
 export interface Extension {
   /** This contract; a later one keeps what this one promises. */

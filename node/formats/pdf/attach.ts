@@ -9,7 +9,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { isolated } from '#domain/kernel/text/direction.ts';
+import { isolated } from '#domain/kernel/text/bidi.ts';
 import { distinctNames, safeName } from '#domain/partners/pdf/attachment-name.ts';
 import { sizeInWords } from '#domain/partners/pdf/date-words.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';

@@ -13,13 +13,13 @@ import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import type { TextStyle } from '#node/formats/pdf/text/model.ts';
 import { ALL_SIDES, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { forwardedRows } from './forwarded-rows.ts';
-import { POINTS_PER_PIXEL } from './html/css-colour.ts';
+import { POINTS_PER_PIXEL } from './html/css-values.ts';
 import { htmlBlocks } from './html/html-blocks.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { invitationRows } from './invitation.ts';
 import { BODY, GREY, LIGHT, paragraph, QUOTE_BOX, words } from './layout/styles.ts';
 import { MailPictures } from './mail-pictures.ts';
-import { headingTable } from './own-pages.ts';
+import { headingTable } from './template-pages.ts';
 
 // Plain text to blocks: paragraphs, quotations by their `>` signs, the signature.
 

@@ -3,17 +3,18 @@
  * one has printed of the mail (`print-mail.ts`) comes in as pages.
  */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { withoutSteering } from '#domain/kernel/text/direction.ts';
+import { withoutSteering } from '#domain/kernel/text/bidi.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { dateInWords, dayInWords } from '#domain/partners/pdf/date-words.ts';
 import { type MailContent, mailContent } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { TextValues } from '#domain/partners/pdf/template.ts';
 import { type PdfSecurity, pdfSecurity } from '#node/formats/crypto/pdf/security.ts';
-import type { ForeignPages } from '#node/formats/pdf/read/foreign-pages.ts';
+import type { ForeignPages } from '#node/formats/pdf/read/imported-pages.ts';
 import type { Block } from '#node/formats/pdf/text/model.ts';
 import { attachedFiles, namesOf, textFiles, withDistinctNames, writeAttachment } from './attach.ts';
 import { PdfDocument } from './document.ts';
+import { placeForeign } from './import-pages.ts';
 import { layoutContext } from './layout/block.ts';
 import { PAGES_MAX, type PageFlow, roomHeight, roomWidth } from './layout/page-flow.ts';
 import { portionsOf } from './layout/portions.ts';
@@ -21,10 +22,16 @@ import type { LayoutContext } from './layout/strip.ts';
 import { gapStrip } from './layout/strip.ts';
 import { BODY, GREY, paragraph, words } from './layout/styles.ts';
 import { type MailBody, mailBody } from './mail-body.ts';
-import { coverPage, footPages, headingHeight, lastPage, mailHeading, type OwnPages } from './own-pages.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
-import { placeForeign } from './place-foreign.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
+import {
+  coverPage,
+  footPages,
+  headingHeight,
+  lastPage,
+  mailHeading,
+  type OwnPages,
+} from './template-pages.ts';
 import { TypefaceShelf } from './text/typeface.ts';
 import { PdfFile } from './write/pdf-file.ts';
 import type { StructureNode } from './write/structure.ts';

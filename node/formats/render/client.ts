@@ -1,6 +1,6 @@
 /** PrintPages over the socket of the `render` process; when that is away, the answer is `failed`, never an exception. */
 
-import { foreignPagesSchema } from '#node/formats/pdf/read/foreign-pages.ts';
+import { foreignPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { FRAME_BYTES_MAX } from '#node/platform/ipc/frame.ts';

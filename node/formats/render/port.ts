@@ -1,5 +1,5 @@
 /** What the mail line asks of the `render` process: HTML on pages. */
-import type { ForeignPages } from '#node/formats/pdf/read/foreign-pages.ts';
+import type { ForeignPages } from '#node/formats/pdf/read/imported-pages.ts';
 
 export interface PrintPicture {
   /** How the HTML asks for it. */

@@ -14,7 +14,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issueRoot } from '#node/formats/crypto/x509/issue-authority.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
-import { makeOpenPgpKey, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-make.ts';
+import { makeOpenPgpKey, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-keys.ts';
 import { signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';

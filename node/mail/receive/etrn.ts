@@ -10,7 +10,7 @@ import { domainToASCII } from 'node:url';
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { askQueue } from '#node/storage/queue/queue-question.ts';
+import { askQueue } from '#node/storage/queue/flush-request.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
 const COMMAND_CHARS = 5; // With its space.

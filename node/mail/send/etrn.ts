@@ -2,12 +2,12 @@
  * Sends what waits for a domain when `receive` asks for it (ETRN, RFC 1985), and says how many mails that are.
  *
  * Questions come by files in a folder of their own, where they can ask for nothing else: `receive` talks to strangers, and must
- * not be able to stop or delete mail (node/storage/queue/queue-question.ts).
+ * not be able to stop or delete mail (node/storage/queue/flush-request.ts).
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { QUESTION_SUFFIX, questionSchema, writeQueueAnswer } from '#node/storage/queue/queue-question.ts';
+import { QUESTION_SUFFIX, questionSchema, writeQueueAnswer } from '#node/storage/queue/flush-request.ts';
 import { domainPattern } from './domain-pattern.ts';
 import type { Scheduler } from './scheduler.ts';
 

@@ -1,7 +1,7 @@
 /** What all HTTP listeners of the key server are: limits, headers, and plain words for what goes wrong. */
 import fastify, { type FastifyInstance } from 'fastify';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
-import { OpenConnections } from '#node/pki/tls/open-connections.ts';
+import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import type { Log } from '#node/platform/runtime/log.ts';

@@ -3,8 +3,8 @@
  * which tells strangers about no others.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { OcspAnswer } from '#node/pki/revocation/answer-ocsp.ts';
 import { ocspHeaders, questionInPath, REQUEST_BYTES_MAX } from '#node/pki/revocation/ocsp-http.ts';
+import type { OcspAnswer } from '#node/pki/revocation/ocsp-responder.ts';
 import { sendMissing, sendText } from './plain-answers.ts';
 import type { LookUp } from './questions/look-ups.ts';
 

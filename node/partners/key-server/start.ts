@@ -3,7 +3,7 @@
  * or key at a time (questions/port.ts).
  */
 import { createSecureContext, type SecureContext } from 'node:tls';
-import type { OcspAnswer } from '#node/pki/revocation/answer-ocsp.ts';
+import type { OcspAnswer } from '#node/pki/revocation/ocsp-responder.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';

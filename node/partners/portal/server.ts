@@ -9,7 +9,7 @@ import type { Server as HttpsServer } from 'node:https';
 import fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
 import { serveAssets } from '#node/partners/page-kit/serve-assets.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
-import { OpenConnections } from '#node/pki/tls/open-connections.ts';
+import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { cookies } from './cookies.ts';

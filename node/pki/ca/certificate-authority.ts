@@ -12,15 +12,15 @@ import type { AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import { stepOf, takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { createIssuing, ensureAuthority } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type InstallResult, installAuthority, requestAuthority } from './company-root.ts';
-import { createIssuing, ensureAuthority } from './create-issuing.ts';
 import { type EnrolRequest, type EnrolResult, enrolPerson } from './enrol-person.ts';
 import { issuerFor, type OwnAuthority } from './own-authority.ts';
+import { type PersonRequestResult, requestForPerson } from './person-csr.ts';
 import { ensureCrls } from './publish-crl.ts';
-import { type PersonRequestResult, requestForPerson } from './request-person.ts';
 import { type RevokeResult, revokeCertificate } from './revoke-certificate.ts';
 import { type KeyFile, lendRootKey, type RootKeyResult, removeRootKey, saveRootKey } from './root-key.ts';
+import { type InstallResult, installAuthority, requestAuthority } from './subordinate-ca.ts';
 
 export interface CertificateAuthority {
   /** At the first start: the authorities' keys and certificates, and their first CRLs. Afterwards finds them; a due CRL may wait. */

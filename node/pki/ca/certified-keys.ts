@@ -9,7 +9,7 @@ import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { isOutlived } from './equipment.ts';
+import { isOutlived } from './key-status.ts';
 
 interface CertifiedOwnKey {
   readonly certificate: KnownCertificate;

@@ -29,12 +29,12 @@ import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificat
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { type CommandMeta, draftOf, loadState, stepOf, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { hasPostQuantum, isCompromised, isStillGood } from './equipment.ts';
+import type { ProfileInUse } from './effective-profile.ts';
+import { profileFor } from './effective-profile.ts';
 import { generateKey } from './generate-key.ts';
+import { hasPostQuantum, isCompromised, isStillGood } from './key-status.ts';
 import type { OwnAuthority } from './own-authority.ts';
 import { addressesOfIssuer, authoritySigner } from './own-authority.ts';
-import type { ProfileInUse } from './profile-in-use.ts';
-import { profileFor } from './profile-in-use.ts';
 
 export interface EnrolRequest {
   /** Canonical; upper case in it is lowered. */

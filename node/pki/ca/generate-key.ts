@@ -19,7 +19,7 @@ import {
   KEY_RESIDENCE_STREAM,
   type KeyResidence,
   keyResidenceDecider,
-} from '#domain/pki/keys/key-residence.ts';
+} from '#domain/pki/keys/key-storage-policy.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeyAlgorithm, SecretPlace } from '#node/pki/keys/port.ts';
 import { type CommandMeta, draftOf, loadState } from '#node/storage/ledger/execute.ts';

@@ -14,8 +14,8 @@ import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { appendSurely, type CommandMeta, draftOf, loadState, stepOf } from '#node/storage/ledger/execute.ts';
+import { makeRoot, subordinate } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { makeRoot, subordinate } from './create-issuing.ts';
 import { readAuthority, readIssuing } from './own-authority.ts';
 import { ensureCrls } from './publish-crl.ts';
 

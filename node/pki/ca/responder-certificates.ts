@@ -6,7 +6,7 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { authoritySigner, readAuthority } from './own-authority.ts';
-import { answerRequests, type RequestPorts } from './requested-certificates.ts';
+import { answerRequests, type RequestPorts } from './process-certificates.ts';
 
 const VALIDITY_DAYS = 30;
 const RENEW_BEFORE_MS = 15 * DAY_MS; // As long as no changes may be possible without anybody noticing.

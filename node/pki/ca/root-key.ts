@@ -9,8 +9,8 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { authorityDecider, authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { type CommandMeta, execute, stepOf } from '#node/storage/ledger/execute.ts';
+import { createIssuing } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { createIssuing } from './create-issuing.ts';
 import { type OwnAuthority, readAuthority, readIssuing } from './own-authority.ts';
 import { ensureCrl, ensureCrls } from './publish-crl.ts';
 

@@ -5,7 +5,7 @@ import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { addressesOfIssuer, authoritySigner, issuerFor } from './own-authority.ts';
-import { answerRequests, type RequestPorts } from './requested-certificates.ts';
+import { answerRequests, type RequestPorts } from './process-certificates.ts';
 
 const VALIDITY_DAYS = 90; // Renewed by itself; a stolen key is worth little for long.
 const RENEW_BEFORE_MS = 30 * DAY_MS; // As long as a gateway may stand still without anybody noticing.

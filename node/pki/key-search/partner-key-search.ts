@@ -9,13 +9,13 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type KeySource, sourcesFor } from '#domain/pki/partners/key-search.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
-import { nothing, type SourceAnswer } from '#node/pki/key-search/answer.ts';
-import { askSource, isKeyServer } from '#node/pki/key-search/ask-source.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { nothing, type SourceAnswer } from './lookup-result.ts';
+import { askSource, isKeyServer } from './sources.ts';
 
 const ASKED_MS = 3_600_000; // A partner who is told to publish his key is written to again within the hour.
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.

@@ -1,7 +1,7 @@
 /** Which of the certificates and keys known of a partner is used to encrypt to it, and why not when none is. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type Candidate, chooseCandidate } from '#domain/pki/certificates/choice.ts';
+import { type Candidate, chooseCandidate } from '#domain/pki/certificates/certificate-selection.ts';
 import { prefersPostQuantum } from '#domain/pki/partners/partner.ts';
 import type { FailedLookup } from '#domain/policy/facts.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';

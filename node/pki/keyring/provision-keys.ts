@@ -8,7 +8,7 @@ import { LogError } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

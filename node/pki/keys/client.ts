@@ -7,8 +7,8 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type RetryingClient, retryingClient } from '#node/platform/ipc/retrying-client.ts';
 import { KeysError } from './keys-error.ts';
-import type { DecisionKeysPort, PdfKeysPort } from './pdf-port.ts';
 import type { KeysPort } from './port.ts';
+import type { DecisionKeysPort, PdfKeysPort } from './restricted-ports.ts';
 
 const RESTART_WAIT_MS = 15_000; // The supervisor's first back-offs and the start of the process fit into it.
 

@@ -15,16 +15,16 @@ import {
   listVerdict,
   type SignedList,
   signedList,
-} from '#node/formats/crypto/x509/list-verdict.ts';
+} from '#node/formats/crypto/x509/crl-verdict.ts';
 import { type CertificatePath, findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { within } from '#node/platform/fetch/within.ts';
-import type { FetchIssuers } from './fetched-issuers.ts';
-import type { FetchedLists } from './fetched-lists.ts';
+import type { FetchedLists } from './crl-cache.ts';
+import type { FetchIssuers } from './issuer-cache.ts';
 import type { KnownAuthorities } from './known-authorities.ts';
-import type { LocalLists } from './local-lists.ts';
+import type { LocalLists } from './local-crls.ts';
+import type { Responders } from './ocsp-client.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';
-import type { Responders } from './responders.ts';
 
 // The question whether a certificate is revoked, and who may know it.
 

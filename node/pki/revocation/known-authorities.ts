@@ -15,7 +15,7 @@ import {
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
+import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { type CertificateId, certificateIdOf } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { listOf } from '#node/pki/ca/own-authority.ts';
 import { AuthoritiesProjection } from '#projections/authorities.ts';

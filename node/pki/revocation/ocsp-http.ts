@@ -1,5 +1,5 @@
 /** How OCSP travels by HTTP (RFC 6960 appendix A, RFC 5019 §5 and §6). */
-import type { OcspAnswer } from './answer-ocsp.ts';
+import type { OcspAnswer } from './ocsp-responder.ts';
 
 export const REQUEST_BYTES_MAX = 16 * 1024; // Twenty certificates by SHA-512 have 4 KB.
 

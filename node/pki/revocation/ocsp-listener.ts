@@ -3,8 +3,8 @@
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { OcspAnswer } from './answer-ocsp.ts';
 import { ocspHeaders, questionInPath, REQUEST_BYTES_MAX } from './ocsp-http.ts';
+import type { OcspAnswer } from './ocsp-responder.ts';
 
 const REQUEST_MS = 10_000;
 const CONNECTIONS_MAX = 200;

@@ -9,16 +9,16 @@ import { type IpcService, ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { answeringPorts, answerOcsp, type OcspAnswer } from './answer-ocsp.ts';
 import { validation } from './certificate-status.ts';
-import { fetchedIssuers } from './fetched-issuers.ts';
-import { fetchedLists } from './fetched-lists.ts';
-import { listFolder } from './list-folder.ts';
-import { localLists } from './local-lists.ts';
-import { followLog } from './log-knowledge.ts';
+import { fetchedLists } from './crl-cache.ts';
+import { listFolder } from './crl-store.ts';
+import { fetchedIssuers } from './issuer-cache.ts';
+import { localLists } from './local-crls.ts';
+import { followLog } from './log-index.ts';
+import { responders } from './ocsp-client.ts';
+import { answeringPorts, answerOcsp, type OcspAnswer } from './ocsp-responder.ts';
 import type { PathQuestion } from './port.ts';
 import { responderIdentity } from './responder-identity.ts';
-import { responders } from './responders.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const shutdown = new ShutdownStack();

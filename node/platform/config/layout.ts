@@ -125,7 +125,7 @@ export interface Layout {
   readonly send: string;
   /** Control commands for `send` (retry, hold, delete), dropped as files by `web` and the CLI. */
   readonly queueCommands: string;
-  /** Questions of `receive` to `send`, and their answers (node/storage/queue/queue-question.ts). */
+  /** Questions of `receive` to `send`, and their answers (node/storage/queue/flush-request.ts). */
   readonly queueQuestions: string;
   /** Trace journals, JSON lines: one a process. Read by `web` and `peer`. */
   readonly trace: string;

@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { valueProblem } from '#domain/kernel/text/value-problem.ts';
+import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { withoutIgnored } from './ignored-entries.ts';
 import { openToUntrusted } from './never-inside.ts';
 import { TextFileError } from './read-text-file.ts';

@@ -1,7 +1,7 @@
 /** The run level of this gateway: a file that `web` writes and that `receive`, `protect` and `send` obey. Without it mail runs. */
 import { join } from 'node:path';
 import { z } from 'zod';
-import { RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-acts.ts';
+import { RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-events.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { publishedFile } from '#node/platform/files/published-file.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';

@@ -13,7 +13,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeSync } fr
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
-import { randomOctets } from '#node/storage/spool/random-octets.ts';
+import { randomOctets } from '#node/storage/spool/random-pool.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { SpareFiles } from '#node/storage/spool/spare-files.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';

@@ -17,7 +17,7 @@ import {
   generateKeyPairSync,
   type KeyObject,
 } from 'node:crypto';
-import { randomOctets } from './random-octets.ts';
+import { randomOctets } from './random-pool.ts';
 import { shortHkdf } from './short-hkdf.ts';
 
 const INFO = 'sealgate sealed box 1';

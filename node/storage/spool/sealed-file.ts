@@ -11,9 +11,9 @@
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { randomOctets } from './random-octets.ts';
+import { leftBehind } from './minor-gc.ts';
+import { randomOctets } from './random-pool.ts';
 import { BOX_OVERHEAD_BYTES, sealToPublicKey } from './sealed-box.ts';
-import { leftBehind } from './young-garbage.ts';
 
 const MAGIC = Buffer.from('SGF1');
 export const CHUNK_BYTES = 64 * 1024; // One GCM call per 64 KiB costs 0.03 % tags and keeps a range read small.

@@ -6,7 +6,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { randomOctets } from './random-octets.ts';
+import { randomOctets } from './random-pool.ts';
 
 const CROCKFORD = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const TIME_CHARS = 10;

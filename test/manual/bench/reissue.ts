@@ -6,7 +6,7 @@ import { type BenchRow, figureOf } from './bench-row.ts';
 
 const HOUR = 3_600_000;
 const ROUNDS = 3;
-const AT_ONCE = 8; // As node/pki/ca/run-reissue.ts does.
+const AT_ONCE = 8; // As node/pki/ca/reissue-job.ts does.
 const KINDS: readonly (readonly [string, KeyAlgorithm, number])[] = [
   ['RSA 3072', { type: 'rsa', bits: 3072 }, 16], // Two keys each: some hundred milliseconds.
   ['P-256', { type: 'ec', curve: 'P-256' }, 80],

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import type { RevokedSerial } from '#domain/pki/certificates/authority.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
+import { listVerdict, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { listVerdict, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
 import { DAY, pem, person, root } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { type BenchRow, figureOf, inTurns, rowOf } from './bench-row.ts';
 

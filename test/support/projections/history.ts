@@ -4,7 +4,7 @@ import {
   CONSENT_POLICY_STREAM,
   type ConsentDemanded,
   consentPolicyDecider,
-} from '#domain/admin/approvals/consent-policy.ts';
+} from '#domain/admin/approvals/approval-policy.ts';
 import { type OperatorEvent, operatorDecider } from '#domain/admin/operators/operator.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
@@ -67,8 +67,8 @@ import {
 import { type AnchorEvent, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { type KeyEvent, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
 import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
+import { type ReachEvent, reachDecider } from '#domain/pki/partners/key-assignments.ts';
 import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.ts';
-import { type ReachEvent, reachDecider } from '#domain/pki/partners/reach.ts';
 import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
 import { type DeputyEvent, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import { DIRECTORIES_STREAM, type DirectoriesEvent, directoriesDecider } from '#domain/users/directories.ts';

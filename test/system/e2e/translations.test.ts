@@ -84,7 +84,7 @@ describe('the texts of the page', () => {
       ...writtenIn('domain/partners/pdf/pdf-facts.ts', /return /),
       ...writtenIn('domain/partners/webmail/webmail-facts.ts', /(?:return|\?) /),
       ...writtenIn('node/pki/keyring/encryption-keys.ts', /why: /),
-      ...writtenIn('domain/pki/certificates/choice.ts', /return /).map(
+      ...writtenIn('domain/pki/certificates/certificate-selection.ts', /return /).map(
         (unfit) => `0123456789abcdef ${unfit}`,
       ),
     ];

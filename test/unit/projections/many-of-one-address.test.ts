@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
-import { type EndingParts, endingsOf } from '#node/pki/ca/endings.ts';
+import { type EndingParts, endingsOf } from '#node/pki/ca/expiries.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { CertificateTable } from '#projections/certificate-table.ts';
+import { undecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { undecidedKeys } from '#projections/undecided-keys.ts';
 import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';
 
 const MANY = 600; // More than an index has room for at first.

@@ -6,7 +6,7 @@
  */
 import type { AnyRouter } from '@trpc/server';
 import type { z } from 'zod';
-import { CHOSEN_ACTS, type ChosenAct } from '#domain/admin/approvals/consent-policy.ts';
+import { CHOSEN_ACTS, type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { AREA_ROLES, type Area, type ProcedureMeta } from './procedure-meta.ts';
 

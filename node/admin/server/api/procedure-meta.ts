@@ -2,7 +2,7 @@
  * What a procedure declares beside its input and handler. The role matrix, custom-role permissions, token scopes and the OpenAPI
  * document are all derived from these declarations (docs/development/admin-server.md).
  */
-import type { ChosenAct } from '#domain/admin/approvals/consent-policy.ts';
+import type { ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
 import type { Disclosure } from '#domain/admin/audit/disclosure.ts';
 import type { Role } from '#domain/admin/operators/role.ts';
 

@@ -9,7 +9,7 @@ import {
 import { type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { encodeDer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { addedCiphers } from './added-ciphers.ts';
+import { addedCiphers } from './extension-registry.ts';
 
 /** Real lists have about ten. */
 const CAPABILITIES_MAX = 64;

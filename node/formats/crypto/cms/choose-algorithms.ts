@@ -9,8 +9,8 @@ import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { HashName, SignatureScheme } from '../key-operations/port.ts';
-import { addedCiphers } from './added-ciphers.ts';
 import type { ContentAlgorithm } from './content-cipher.ts';
+import { addedCiphers } from './extension-registry.ts';
 import { readTransport, type SendTransport } from './key-transport.ts';
 import type { EnvelopeRecipient } from './recipient-info.ts';
 

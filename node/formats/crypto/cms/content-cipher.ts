@@ -17,7 +17,7 @@ import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, integer, octetString, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { type AddedCipher, addedCipher } from './added-ciphers.ts';
+import { type AddedCipher, addedCipher } from './extension-registry.ts';
 import { type Decipher, legacyCipherOf } from './legacy-cipher.ts';
 
 type OwnAlgorithm = 'aes-128-cbc' | 'aes-192-cbc' | 'aes-256-cbc' | 'aes-128-gcm' | 'aes-256-gcm';

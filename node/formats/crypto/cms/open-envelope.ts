@@ -22,10 +22,10 @@ import {
   unreadCipherName,
 } from './content-cipher.ts';
 import { keyStrength } from './key-strength.ts';
+import type { SeenRecipients } from './recipient-cache.ts';
+import { entryFinder, SEEN_BYTES_MAX } from './recipient-cache.ts';
 import type { DecryptionKey, RecipientMatch, UnwrapPort } from './recipient-match.ts';
 import { isDiffieHellman, matchRecipient } from './recipient-match.ts';
-import type { SeenRecipients } from './seen-recipients.ts';
-import { entryFinder, SEEN_BYTES_MAX } from './seen-recipients.ts';
 
 /** Two certificates of a mail to the largest list that an envelope takes. */
 const RECIPIENTS_MAX = 20_000;

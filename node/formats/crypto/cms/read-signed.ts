@@ -15,8 +15,8 @@ import { BerStream } from './ber-stream.ts';
 import { enterContentInfo, readType } from './cms-type.ts';
 import { digestOf } from './digest-algorithm.ts';
 import { type CertificateName, isNamed } from './issuer-and-serial.ts';
-import { judgeSigner, type SignerReport } from './judge-signer.ts';
 import { readAlgorithms, readSignerInfo, type SignerInfo } from './signer-info.ts';
+import { judgeSigner, type SignerReport } from './verify-signer.ts';
 
 /** Certificates and CRLs of one message together; a large company's CRL has a few megabytes. */
 const KEPT_BYTES_MAX = 16 * 1024 * 1024;

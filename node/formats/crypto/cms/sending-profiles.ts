@@ -10,8 +10,8 @@ import {
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
-import { addedCipher, addedProfile } from './added-ciphers.ts';
 import { transportNamed } from './choose-algorithms.ts';
+import { addedCipher, addedProfile } from './extension-registry.ts';
 import { transportIdentifier } from './key-transport.ts';
 
 const list = (...nodes: readonly DerNode[]): AlgorithmIdentifier[] =>

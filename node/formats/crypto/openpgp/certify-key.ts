@@ -7,10 +7,10 @@
 import { enums } from 'openpgp';
 import { READING } from './algorithms.ts';
 import { keyIdOf } from './fingerprint.ts';
+import { judgedAt, parsedKey } from './key-cache.ts';
 import { bodyOfPacket, joinParts, type KeyPart, keyParts } from './key-parts.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
-import { judgedAt, parsedKey } from './parsed-keys.ts';
 import {
   type ChosenSigner,
   hashFor,

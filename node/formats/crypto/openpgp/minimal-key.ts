@@ -4,9 +4,9 @@
  */
 import { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
+import { judgedAt, parsedKey } from './key-cache.ts';
 import { joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
 import { TAG } from './packets.ts';
-import { judgedAt, parsedKey } from './parsed-keys.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
 const KEPT_MS = 60_000; // A key that ends within it is named for a minute longer, with its end in it.

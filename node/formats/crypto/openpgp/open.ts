@@ -25,10 +25,10 @@ import {
   unpacked,
 } from './compressed.ts';
 import { MESSAGE_BYTES_MAX } from './encrypt.ts';
+import { parsedKey } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { allPackets, plainOctets } from './packet-list.ts';
 import { bodyOf, type PacketPlace, packetsOf, TAG } from './packets.ts';
-import { parsedKey } from './parsed-keys.ts';
 import { type FindSigners, judge } from './verify.ts';
 
 // What can be told of an encrypted OpenPGP message without a key: whom it is for, and how its data is protected.

@@ -8,9 +8,9 @@ import type { Key } from 'openpgp';
 import { publicKeyName, READING } from './algorithms.ts';
 import { isArmoured, readArmour, writeArmour } from './armour.ts';
 import { fingerprintOf, keyIdOf } from './fingerprint.ts';
+import { judgedAt, KEY_BYTES_MAX, parsedKey } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
-import { judgedAt, KEY_BYTES_MAX, parsedKey } from './parsed-keys.ts';
 import { issuersOf } from './subpackets.ts';
 import { boundUserIds } from './user-ids.ts';
 

@@ -8,10 +8,10 @@ import { enums } from 'openpgp';
 import type { KeyRevocationReason } from '#domain/pki/keys/key-record.ts';
 import { READING } from './algorithms.ts';
 import { fingerprintOf } from './fingerprint.ts';
+import { judgedAt, parsedKey } from './key-cache.ts';
 import { bodyOfPacket, joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
-import { judgedAt, parsedKey } from './parsed-keys.ts';
 import {
   type ChosenSigner,
   hashFor,

@@ -3,7 +3,7 @@
  */
 import type { Key } from 'openpgp';
 import { READING } from './algorithms.ts';
-import { judgedAt } from './parsed-keys.ts';
+import { judgedAt } from './key-cache.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
 const USER_IDS_MAX = 100; // Each costs a signature check; the rest of a key with more is not looked at.

@@ -9,9 +9,9 @@ import { createMessage, enums, type Key, LiteralDataPacket, PacketList, Signatur
 import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
 import { hashName, hashStrength, publicKeyName, READING } from './algorithms.ts';
 import { isArmoured, readArmour } from './armour.ts';
+import { CLOCK_SKEW_MS, judgedAt, parsedKey } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { plainOctets } from './packet-list.ts';
-import { CLOCK_SKEW_MS, judgedAt, parsedKey } from './parsed-keys.ts';
 import { boundUserIds } from './user-ids.ts';
 
 export interface VerificationKey {

@@ -11,8 +11,8 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import { decryptWithPassword, macHolds } from './password-encryption.ts';
-import { type PasswordForm, passwordForms } from './password-forms.ts';
+import { type PasswordForm, passwordForms } from './password-encodings.ts';
+import { decryptWithPassword, macHolds } from './password-protection.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
 
 const FILE_BYTES_MAX = 4 * 1024 * 1024; // A key with a long chain has some 20 KB.

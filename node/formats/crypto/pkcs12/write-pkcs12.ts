@@ -18,7 +18,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { bmpPassword, oldMac } from './password-encryption.ts';
+import { bmpPassword, oldMac } from './password-protection.ts';
 
 /** Both derivations alike, since the weaker one is what an attacker would try: about 0.1 s for the whole file. */
 const ITERATIONS = 100_000;

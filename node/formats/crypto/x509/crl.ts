@@ -2,7 +2,7 @@
  * A certificate revocation list (RFC 5280 §5): read, verified, and indexed so that half a million entries cost milliseconds.
  *
  * The index has the place of each entry; date and reason are read only for one that is asked for.
- * What a list speaks about is in its scope; what several lists say together is in `list-verdict.ts`.
+ * What a list speaks about is in its scope; what several lists say together is in `crl-verdict.ts`.
  */
 
 import { randomInt } from 'node:crypto';

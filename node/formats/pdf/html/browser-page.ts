@@ -4,8 +4,8 @@
  */
 
 import { Parser } from 'htmlparser2';
+import { pictureSides } from './image-dimensions.ts';
 import type { LinkNotes } from './link-notes.ts';
-import { pictureSides } from './picture-sides.ts';
 import { type SymbolFont, symbolFontOf, withoutSymbolFont } from './symbol-fonts.ts';
 
 export interface BrowserPagePorts {

@@ -1,4 +1,4 @@
-/** How an element looks, as the layout needs it; style-of-element.ts makes it of tags, attributes and style sheets. */
+/** How an element looks, as the layout needs it; cascade.ts makes it of tags, attributes and style sheets. */
 
 import { BODY, LINE_HEIGHT } from '#node/formats/pdf/layout/styles.ts';
 import {

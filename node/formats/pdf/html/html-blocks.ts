@@ -1,19 +1,19 @@
 /**
  * HTML to blocks: the walk through the tree. Tables are in `html-table.ts`, pictures come through a port.
  */
-import { isolated } from '#domain/kernel/text/direction.ts';
+import { isolated } from '#domain/kernel/text/bidi.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { GREY, LIGHT, QUOTE_BOX } from '#node/formats/pdf/layout/styles.ts';
 import { type Block, type Paragraph, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
+import { computedStyle } from './cascade.ts';
 import { boxStyleOf, type ComputedStyle, ROOT_STYLE } from './computed-style.ts';
-import { cssWidth, POINTS_PER_PIXEL } from './css-colour.ts';
 import { StyleSheet } from './css-rules.ts';
-import { blockOf, boxed, gap, mirrored, paragraphOf, spaced } from './element-look.ts';
+import { cssWidth, POINTS_PER_PIXEL } from './css-values.ts';
 import { htmlTable } from './html-table.ts';
 import { type HtmlElement, htmlTree } from './html-tree.ts';
 import { InlineCollector } from './inline-collector.ts';
 import type { LinkNotes } from './link-notes.ts';
-import { computedStyle } from './style-of-element.ts';
+import { blockOf, boxed, gap, mirrored, paragraphOf, spaced } from './styled-blocks.ts';
 
 // What stands before the items of a list (CSS Counter Styles 3 §6).
 

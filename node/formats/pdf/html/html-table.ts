@@ -4,7 +4,7 @@
 import type { Block, Cell, Edge, Table } from '#node/formats/pdf/text/model.ts';
 import { ALL_SIDES } from '#node/formats/pdf/text/model.ts';
 import { boxStyleOf, type ComputedStyle } from './computed-style.ts';
-import { POINTS_PER_PIXEL } from './css-colour.ts';
+import { POINTS_PER_PIXEL } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
 
 /** What a table needs of the walk. */

@@ -4,7 +4,7 @@
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { Inline, TextStyle } from '#node/formats/pdf/text/model.ts';
 import type { ComputedStyle } from './computed-style.ts';
-import { readableOn } from './css-colour.ts';
+import { readableOn } from './css-values.ts';
 import { withoutSymbolFont } from './symbol-fonts.ts';
 
 /** Longer texts are whole lines, and a page is narrower than the screen they were not to be wrapped on. */

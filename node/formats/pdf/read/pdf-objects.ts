@@ -3,7 +3,7 @@
  * encrypted. Any other PDF is refused (SyntaxError): no PDF of a stranger comes here.
  */
 import { Buffer } from 'node:buffer';
-import type { ForeignValue } from './foreign-pages.ts';
+import type { ForeignValue } from './imported-pages.ts';
 import { Syntax } from './syntax.ts';
 
 /** A thousand pages with their tags have some hundred thousand. */

@@ -6,8 +6,8 @@
 
 import { Buffer } from 'node:buffer';
 import { inflateSync } from 'node:zlib';
-import type { ForeignObject, ForeignPage, ForeignPages, ForeignValue } from './foreign-pages.ts';
-import { type ForeignMark, type ForeignNode, MARK_MAX } from './foreign-pages.ts';
+import type { ForeignObject, ForeignPage, ForeignPages, ForeignValue } from './imported-pages.ts';
+import { type ForeignMark, type ForeignNode, MARK_MAX } from './imported-pages.ts';
 import { entryOf, listOf, nameOf, numberOf, PdfObjects } from './pdf-objects.ts';
 
 /** Mails nest tables sixty deep, each with rows and cells. */

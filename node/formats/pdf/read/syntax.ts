@@ -4,7 +4,7 @@
  * Errors: SyntaxError at whatever is not well-formed; nothing is repaired.
  */
 import { Buffer } from 'node:buffer';
-import { type ForeignValue, NUMERAL } from './foreign-pages.ts';
+import { type ForeignValue, NUMERAL } from './imported-pages.ts';
 
 /** The deepest real value is a font's widths, four deep. */
 const DEPTH_MAX = 40;

@@ -2,7 +2,7 @@
  * Keeps the certificate that came with a partner's mail, so that the answer can be encrypted.
  *
  * Only what is fit for encryption and not known to be revoked, by a path to a trust anchor, and with the authorities of that path, which the next
- * judgement needs. Whether it is used, or stands behind one that is in use, is chosen in domain/pki/certificates/choice.ts.
+ * judgement needs. Whether it is used, or stands behind one that is in use, is chosen in domain/pki/certificates/certificate-selection.ts.
  */
 import { randomUUID } from 'node:crypto';
 import { type CertificateCommand, isNews } from '#domain/pki/certificates/certificate.ts';

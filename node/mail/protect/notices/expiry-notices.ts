@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { ENDING_NOTICE_STREAM, endingNoticeDecider } from '#domain/pki/certificates/ending-notice.ts';
+import { ENDING_NOTICE_STREAM, endingNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
 import {
   OWNER_NOTICE_STREAM,
   OWNER_STAGES,
@@ -16,7 +16,7 @@ import {
 } from '#domain/pki/certificates/owner-notice.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
-import { type EndingParts, type EndingRow, endingsOf, needingYou } from '#node/pki/ca/endings.ts';
+import { type EndingParts, type EndingRow, endingsOf, needingYou } from '#node/pki/ca/expiries.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

@@ -1,7 +1,7 @@
 /** A mail of the gateway about what ends soon, to somebody inside. */
 import { buildNotice } from '#domain/mail/notice.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
-import type { EndingParts } from '#node/pki/ca/endings.ts';
+import type { EndingParts } from '#node/pki/ca/expiries.ts';
 import { ownMails } from './system-mail.ts';
 
 export interface EndingMail {

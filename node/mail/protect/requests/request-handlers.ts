@@ -12,7 +12,7 @@ import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.t
 import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import { type Equip, presentOpenPgpKey, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
-import type { AnswerTimeStamp } from '#node/pki/time-stamps/time-stamp-servers.ts';
+import type { AnswerTimeStamp } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type PeopleDirectory, senderPerson } from '../directory/user-directory.ts';

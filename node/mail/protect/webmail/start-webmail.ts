@@ -3,8 +3,8 @@
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
 import { type FinishOwnMail, ownMails } from '#node/mail/protect/notices/system-mail.ts';
 import { partnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
-import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';

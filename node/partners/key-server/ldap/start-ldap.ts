@@ -1,6 +1,6 @@
 /** The directory on its ports: plain with StartTLS, and with TLS from the start. */
 import { createServer, type Server } from 'node:net';
-import { OpenConnections } from '#node/pki/tls/open-connections.ts';
+import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ConversationParts, converse } from './conversation.ts';
 

@@ -12,7 +12,7 @@ import { goingOnPage, type SignInTrouble, signInPage } from '#node/partners/webm
 import { welcomePage } from '#node/partners/webmail/pages/welcome-page.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { INVITATION_ROUTE, readInvitation } from '#node/partners/webmail/protocol/invitation-link.ts';
-import { OpenConnections } from '#node/pki/tls/open-connections.ts';
+import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';

@@ -21,8 +21,8 @@ import {
 } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { FailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { StoreFull } from '#node/partners/webmail/store/item-files.ts';
+import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { TlsIdentity } from '#node/pki/tls/make-identity.ts';
-import { OpenConnections } from '#node/pki/tls/open-connections.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { serveCopies } from './copies.ts';
 import { keepLetter } from './keep-letter.ts';

@@ -7,7 +7,7 @@
  */
 import { Parser } from 'htmlparser2';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { pictureSides } from '#node/formats/pdf/html/picture-sides.ts';
+import { pictureSides } from '#node/formats/pdf/html/image-dimensions.ts';
 import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
 import { linkTarget, targetNote } from './link-target.ts';
 

@@ -1,7 +1,7 @@
 /** Shapes of the requests to the `hsm` process. */
 import { z } from 'zod';
 import type { HsmConsolePort, HsmPort } from '#node/pki/hsm/port.ts';
-import { algorithm, scheme, transport } from '#node/pki/keys/operation-shapes.ts';
+import { algorithm, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
 
 const octets = z.instanceof(Uint8Array);
 const id = z.string().regex(/^[0-9A-Za-z._/-]{1,128}$/);

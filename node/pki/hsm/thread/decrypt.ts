@@ -10,9 +10,9 @@ import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
 import type { KeyTransport } from '#node/formats/crypto/key-operations/port.ts';
 import { unpadKey } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
+import { CKZ_DATA_SPECIFIED, HASH_PARAMETERS } from './constants.ts';
 import { privateKeyOf } from './key-pairs.ts';
 import { has } from './mechanisms.ts';
-import { CKZ_DATA_SPECIFIED, HASH_PARAMETERS } from './newer-constants.ts';
 import { CURVES, publicKeyFrom } from './public-key.ts';
 import { attributesOf, isLoggedIn, NotLoggedIn, rvOf, type TokenSession } from './token-session.ts';
 

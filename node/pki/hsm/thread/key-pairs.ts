@@ -4,7 +4,7 @@ import { keyUri, parseKeyUri } from '#node/pki/hsm/key-uri.ts';
 import type { HsmKey } from '#node/pki/hsm/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { CKM_EC_EDWARDS_KEY_PAIR_GEN, CKR_CURVE_NOT_SUPPORTED } from './newer-constants.ts';
+import { CKM_EC_EDWARDS_KEY_PAIR_GEN, CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
 import { CURVES, ED25519_PARAMETERS, publicKeyOf } from './public-key.ts';
 import { attributesOf, findObjects, type PrivateKey, rvOf, type TokenSession } from './token-session.ts';
 

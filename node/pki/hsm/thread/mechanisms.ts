@@ -1,7 +1,7 @@
 /** What Sealgate wants of a module, and which mechanisms that takes. */
 import pkcs11 from 'pkcs11js';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
-import { CKM_EDDSA } from './newer-constants.ts';
+import { CKM_EDDSA } from './constants.ts';
 import { rvOf, type TokenSession } from './token-session.ts';
 
 interface Need {

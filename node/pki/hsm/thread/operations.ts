@@ -3,8 +3,8 @@
 import pkcs11 from 'pkcs11js';
 import type { HsmStatus } from '#node/pki/hsm/port.ts';
 import { deriveSharedSecret, unwrapRsa } from './decrypt.ts';
-import { guard, ignoredGuard } from './guard.ts';
 import { findKey, generate, remove } from './key-pairs.ts';
+import { guard, ignoredGuard } from './key-protection.ts';
 import { lacksOf } from './mechanisms.ts';
 import {
   isTrusted,

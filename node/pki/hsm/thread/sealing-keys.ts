@@ -9,8 +9,8 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
+import { CKZ_DATA_SPECIFIED } from './constants.ts';
 import { findWhole } from './key-pairs.ts';
-import { CKZ_DATA_SPECIFIED } from './newer-constants.ts';
 import { publicKeyOf, thumbprint } from './public-key.ts';
 import {
   attributesOf,

@@ -5,8 +5,8 @@ import { encodeDer, integer, sequence } from '#node/formats/crypto/asn1/der-writ
 import { DIGEST_INFO } from '#node/formats/crypto/digest-info.ts';
 import type { HashName, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
+import { CKM_EDDSA, HASH_PARAMETERS } from './constants.ts';
 import { privateKeyOf } from './key-pairs.ts';
-import { CKM_EDDSA, HASH_PARAMETERS } from './newer-constants.ts';
 import { CURVES } from './public-key.ts';
 import type { PrivateKey, TokenSession } from './token-session.ts';
 

@@ -11,7 +11,7 @@ import {
   CKS_RO_USER_FUNCTIONS,
   CKS_RW_PUBLIC_SESSION,
   CKS_RW_USER_FUNCTIONS,
-} from './newer-constants.ts';
+} from './constants.ts';
 
 export interface TokenChoice {
   readonly module: string;

@@ -1,10 +1,10 @@
 /** What `keys` does with the OpenPGP library, which takes 6 MB: it is loaded with the first OpenPGP key. */
 import { lazy } from '#node/platform/runtime/lazy.ts';
 
-export const makeOpenPgpKey = lazy(async () => (await import('./openpgp-make.ts')).makeOpenPgpKey);
-export const importOpenPgpKey = lazy(async () => (await import('./openpgp-make.ts')).importOpenPgpKey);
-export const readOpenPgpSecret = lazy(async () => (await import('./openpgp-make.ts')).readOpenPgpSecret);
-export const lockedOpenPgpKey = lazy(async () => (await import('./openpgp-make.ts')).lockedOpenPgpKey);
+export const makeOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).makeOpenPgpKey);
+export const importOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).importOpenPgpKey);
+export const readOpenPgpSecret = lazy(async () => (await import('./openpgp-keys.ts')).readOpenPgpSecret);
+export const lockedOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).lockedOpenPgpKey);
 export const keyObjectOf = lazy(async () => (await import('./openpgp-key-object.ts')).keyObjectOf);
 export const sessionKeyOf = lazy(async () => (await import('./openpgp-session.ts')).sessionKeyOf);
 export const signatureValue = lazy(async () => (await import('./openpgp-key-object.ts')).signatureValue);

@@ -11,6 +11,8 @@ import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
 import { macBy } from './cluster-secrets.ts';
+import { type ResidentKeys, residentKey } from './hsm-keys.ts';
+import { keyIdOf, type OpenedKey, type OpenedKeys } from './key-cache.ts';
 import {
   importOpenPgpKey,
   keyObjectOf,
@@ -19,14 +21,13 @@ import {
   sessionKeyOf,
   signatureValue,
 } from './lazy-openpgp.ts';
-import { checkedPrivateKey, keyFromPkcs12, keysToPkcs12, listPkcs12, makeKey } from './make-key.ts';
 import type { NodeAuthorities } from './node-authorities.ts';
-import { keyIdOf, type OpenedKey, type OpenedKeys } from './opened-keys.ts';
 import { extendedOpenPgpKey } from './openpgp-extend.ts';
-import type { MadeOpenPgpKey } from './openpgp-make.ts';
+import type { MadeOpenPgpKey } from './openpgp-keys.ts';
 import { openPackets } from './openpgp-packet.ts';
 import type { PdfPasswords } from './pdf-passwords.ts';
 import { pdfMailboxName } from './pdf-passwords.ts';
+import { checkedPrivateKey, keyFromPkcs12, keysToPkcs12, listPkcs12, makeKey } from './pkcs8-keys.ts';
 import {
   decapsulateWith,
   keyOfType,
@@ -36,7 +37,6 @@ import {
   softwareKey,
 } from './private-operations.ts';
 import type { KeyReplacing } from './replace-cluster-key.ts';
-import { type ResidentKeys, residentKey } from './resident-keys.ts';
 import type { SealedTokens } from './sealed-tokens.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
 

@@ -12,7 +12,7 @@ import {
 } from 'node:crypto';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { OpenedKey } from './opened-keys.ts';
+import type { OpenedKey } from './key-cache.ts';
 
 export type SoftwareKey = Exclude<OpenedKey, { form: 'resident' }>;
 

@@ -4,10 +4,10 @@ import { z } from 'zod';
 import { PASSWORD_FORMS } from '#domain/partners/pdf/password-form.ts';
 import { ACCOUNT_OPENED, PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
-import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-shapes.ts';
-import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { ForGatewaysPort } from '#node/pki/keys/forwarding-port.ts';
+import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { ForGatewaysPort } from '#node/pki/keys/resident-port.ts';
+import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 
 const octets = z.instanceof(Uint8Array);
 const keyId = z.string().regex(/^[0-9A-Za-z._-]{1,128}$/);

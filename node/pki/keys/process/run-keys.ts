@@ -3,7 +3,7 @@
  */
 import { existsSync } from 'node:fs';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
-import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
+import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
@@ -11,15 +11,15 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { ClusterKey } from './cluster-key.ts';
 import { ClusterSecrets, readStatusKey } from './cluster-secrets.ts';
-import { KeyHomeChore, OwnToken } from './key-home-chore.ts';
+import { askGateways, ResidentKeys, type ResidentParts } from './hsm-keys.ts';
+import { OpenedKeys } from './key-cache.ts';
+import { KeyHomeChore, OwnToken } from './master-key-job.ts';
 import { NodeAuthorities } from './node-authorities.ts';
 import { loadNodeKey } from './node-key.ts';
-import { OpenedKeys } from './opened-keys.ts';
 import { PdfMailboxes, PdfPasswords } from './pdf-passwords.ts';
 import { privateKeys } from './private-keys.ts';
 import { KeyReplacing } from './replace-cluster-key.ts';
 import { DECISION_REQUESTS, GATEWAY_REQUESTS, PDF_REQUESTS, REQUESTS } from './requests.ts';
-import { askGateways, ResidentKeys, type ResidentParts } from './resident-keys.ts';
 import { SealedTokens } from './sealed-tokens.ts';
 import { serveKeys } from './serve.ts';
 import { TokenKeys } from './token-keys.ts';

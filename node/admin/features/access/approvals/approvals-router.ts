@@ -1,6 +1,6 @@
 /** Procedures about two persons' consent: what waits for a second person, and what needs one. */
 import { z } from 'zod';
-import { CHOSEN_ACTS } from '#domain/admin/approvals/consent-policy.ts';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';

@@ -7,7 +7,7 @@ import {
   CONSENT_POLICY_STREAM,
   consentPolicyDecider,
   mayApprove,
-} from '#domain/admin/approvals/consent-policy.ts';
+} from '#domain/admin/approvals/approval-policy.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { type PortParts, perform, seen } from '#node/admin/server/api/service-deps.ts';
 import { meantBy } from '#node/admin/server/api/short-id.ts';

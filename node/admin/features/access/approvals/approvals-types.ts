@@ -1,5 +1,5 @@
 /** Requests for a second person's consent, and for which acts it is demanded. */
-import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/consent-policy.ts';
+import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export interface ApprovalRow {

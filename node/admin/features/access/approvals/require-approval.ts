@@ -12,7 +12,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream } from '#domain/admin/approvals/approval.ts';
-import type { GuardedAct } from '#domain/admin/approvals/consent-policy.ts';
+import type { GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';

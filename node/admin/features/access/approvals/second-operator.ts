@@ -5,7 +5,7 @@
  */
 
 import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
-import type { ChosenAct } from '#domain/admin/approvals/consent-policy.ts';
+import type { ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 

@@ -12,7 +12,7 @@ import {
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type PortParts, seen } from '#node/admin/server/api/service-deps.ts';
-import { askTimeStamp, type TimeStampPorts } from '#node/pki/time-stamps/time-stamp-servers.ts';
+import { askTimeStamp, type TimeStampPorts } from '#node/pki/time-stamps/time-stamp-client.ts';
 import { appendSurely, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
 
 const AGAIN_MS = MINUTE_MS; // After a failure.

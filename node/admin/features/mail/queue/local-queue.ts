@@ -18,7 +18,7 @@ import {
   runQueueCommand,
   sumOf,
 } from '#node/storage/queue/queue-command.ts';
-import { listQueue, untilDescribed } from '#node/storage/queue/queue-tools.ts';
+import { listQueue, untilDescribed } from '#node/storage/queue/queue-listing.ts';
 import { askRelease, dropHeld, type ReleaseWish } from '#node/storage/spool/hold-folder.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';

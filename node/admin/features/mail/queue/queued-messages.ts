@@ -2,8 +2,8 @@
 
 import { matches } from '#node/admin/server/api/service-deps.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { joinedPages, type NamedList, queuedPlace, waitingPage } from './pagination.ts';
 import type {

@@ -5,7 +5,7 @@
  * Nothing is queued: what is due follows from the book. So a failed channel is simply due again, and a restart repeats nothing.
  */
 import { z } from 'zod';
-import type { AlarmChannel } from '#domain/admin/operators/alarm-channels.ts';
+import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
 import type { AlarmCode } from '#node/admin/features/monitoring/status/alarms.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

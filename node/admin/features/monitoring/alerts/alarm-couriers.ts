@@ -5,7 +5,7 @@
  * See:    https://www.standardwebhooks.com for the three header fields.
  */
 import { createHash, createHmac } from 'node:crypto';
-import type { AlarmChannel } from '#domain/admin/operators/alarm-channels.ts';
+import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
 import type { PortParts } from '#node/admin/server/api/service-deps.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';

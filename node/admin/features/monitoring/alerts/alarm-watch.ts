@@ -5,7 +5,7 @@
  * The history lies in a file of this gateway, not in the log: most alarms are needed when the log takes nothing.
  */
 import { join } from 'node:path';
-import type { AlarmChannel } from '#domain/admin/operators/alarm-channels.ts';
+import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';

@@ -4,7 +4,7 @@ import {
   ALARM_CHANNELS_STREAM,
   type AlarmChannel,
   alarmChannelsDecider,
-} from '#domain/admin/operators/alarm-channels.ts';
+} from '#domain/admin/operators/alert-channels.ts';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';

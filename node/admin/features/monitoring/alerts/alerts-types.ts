@@ -1,5 +1,5 @@
 /** What the management asks about the channels of alarms, and about the alarms that this gateway has had. */
-import type { AlarmChannel } from '#domain/admin/operators/alarm-channels.ts';
+import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmRecord } from './alarm-book.ts';
 import type { ChannelHealth } from './alarm-watch.ts';

@@ -8,7 +8,7 @@ import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import type { LineState } from '#node/mail/protect/spool/pipeline-state.ts';
-import type { EndingRow } from '#node/pki/ca/endings.ts';
+import type { EndingRow } from '#node/pki/ca/expiries.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import type { IgnoredSetting } from '#node/platform/config/settings.ts';
 import type { AuthorityConcern } from '#projections/authorities.ts';

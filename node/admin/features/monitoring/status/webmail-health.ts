@@ -1,6 +1,6 @@
 /** What the status says of webmail: how its servers are, and what waits for them. */
 import type { Layout } from '#node/platform/config/layout.ts';
-import type { QueueListing } from '#node/storage/queue/queue-tools.ts';
+import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
 import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 
 export interface WebmailHealth {

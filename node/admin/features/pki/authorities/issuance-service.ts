@@ -16,7 +16,7 @@ import { withConsent } from '#node/admin/features/access/approvals/require-appro
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform, refusal } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
-import { issuedAt } from '#node/pki/ca/equipment.ts';
+import { issuedAt } from '#node/pki/ca/key-status.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import { peopleToReissue } from '#projections/reissue-work.ts';
 import type { IssuancePort, ProfileRow, ReissueProgress } from './issuance-types.ts';

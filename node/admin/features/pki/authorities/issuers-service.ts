@@ -22,10 +22,10 @@ import {
   unavailable,
 } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
-import { askIssuer } from '#node/pki/ca/ask-issuer.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
+import { askIssuer } from '#node/pki/ca/external-enrolment.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { IssuerChange, IssuerRow, IssuersPort } from './issuers-types.ts';
 

@@ -1,7 +1,7 @@
 /** Authorities of others that issue our people's certificates by themselves, for the management. */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { IssuerEnd } from '#node/pki/ca/ask-issuer.ts';
+import type { IssuerEnd } from '#node/pki/ca/external-enrolment.ts';
 
 export interface IssuerRow extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
   readonly user: string | null;

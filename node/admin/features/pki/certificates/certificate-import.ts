@@ -8,8 +8,8 @@
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
-import { type LoneRevocation, loneRevocations } from '#node/formats/crypto/openpgp/lone-revocations.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
+import { type LoneRevocation, loneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';

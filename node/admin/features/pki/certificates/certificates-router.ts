@@ -2,8 +2,8 @@
 
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
+import { TAG_MARKS } from '#domain/pki/partners/key-assignments.ts';
 import { PROFILE_NAMES } from '#domain/pki/partners/partner.ts';
-import { TAG_MARKS } from '#domain/pki/partners/reach.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import {

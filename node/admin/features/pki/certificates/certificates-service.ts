@@ -21,11 +21,11 @@ import {
   unavailable,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { endingsOf, isRoutine } from '#node/pki/ca/endings.ts';
+import { endingsOf, isRoutine } from '#node/pki/ca/expiries.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import { undecidedKeys } from '#projections/undecided-keys.ts';
+import { undecidedKeys } from '#projections/pending-keys.ts';
 import { exportFile } from './certificate-export.ts';
 import { importFile, lookAtFile } from './certificate-import.ts';
 import { listCertificates } from './certificate-list.ts';

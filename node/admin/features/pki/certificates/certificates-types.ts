@@ -1,8 +1,9 @@
 /** Certificates and keys for the management: lists, import, export, trust, revocation. */
+
+import type { TagMark } from '#domain/pki/partners/key-assignments.ts';
 import type { MailForm, ProfileName } from '#domain/pki/partners/partner.ts';
-import type { TagMark } from '#domain/pki/partners/reach.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import type { EndingRow } from '#node/pki/ca/endings.ts';
+import type { EndingRow } from '#node/pki/ca/expiries.ts';
 
 export interface CertificateRow {
   /** `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */

@@ -1,6 +1,6 @@
 /** What waits for an operator's word, beside what is in use meanwhile. */
 import { matches, type PortParts, page } from '#node/admin/server/api/service-deps.ts';
-import { undecidedKeys } from '#projections/undecided-keys.ts';
+import { undecidedKeys } from '#projections/pending-keys.ts';
 import { certificateRow, partnerKeyRow, type RowParts } from './certificate-rows.ts';
 import type { CertificateRow, CertificatesPort, Conflict } from './certificates-types.ts';
 

@@ -1,5 +1,5 @@
 /** Words that the reports of an import share. */
-import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-abilities.ts';
+import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
 
 /** The day in UTC, as all times of the command line are. */
 export const dateText = (ms: number): string => new Date(ms).toISOString().slice(0, 10);

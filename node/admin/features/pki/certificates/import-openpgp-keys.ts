@@ -2,7 +2,7 @@
 
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { PortParts } from '#node/admin/server/api/service-deps.ts';
-import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-abilities.ts';
+import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
 import type { OneKey } from '#node/formats/crypto/openpgp/split-keys.ts';
 import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
 import type { ImportEntry } from './certificates-types.ts';

@@ -4,9 +4,9 @@ import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-ke
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts, refusal } from '#node/admin/server/api/service-deps.ts';
 import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import type { LoneRevocation } from '#node/formats/crypto/openpgp/lone-revocations.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
+import type { LoneRevocation } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { NO_ADDRESS, partnerKeyNote } from './import-notes.ts';

@@ -1,6 +1,6 @@
 /** Certificates and keys for addresses that they do not name, for the management. */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { reachDecider, reachStream, type TagMark } from '#domain/pki/partners/reach.ts';
+import { reachDecider, reachStream, type TagMark } from '#domain/pki/partners/key-assignments.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';

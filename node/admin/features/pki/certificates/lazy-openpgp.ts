@@ -1,8 +1,8 @@
 /** OpenPGP, loaded when it is first used: ten megabytes that a gateway can do without while nobody works on its keys. */
 export const openPgpKeys = () => import('#node/formats/crypto/openpgp/public-key.ts');
-export const openPgpAbilities = () => import('#node/formats/crypto/openpgp/key-abilities.ts');
-export const openPgpEquipment = () => import('#node/pki/ca/equip-openpgp.ts');
-export const oneOpenPgpRenewal = () => import('#node/pki/ca/equip-openpgp.ts');
+export const openPgpAbilities = () => import('#node/formats/crypto/openpgp/key-capabilities.ts');
+export const openPgpEquipment = () => import('#node/pki/ca/openpgp-keys.ts');
+export const oneOpenPgpRenewal = () => import('#node/pki/ca/openpgp-keys.ts');
 export const openPgpCertification = () => import('#node/formats/crypto/openpgp/certify-key.ts');
 export const openPgpRenewal = () => import('#node/formats/crypto/openpgp/renew-key.ts');
-export const openPgpMerging = () => import('#node/formats/crypto/openpgp/newer-copy.ts');
+export const openPgpMerging = () => import('#node/formats/crypto/openpgp/merge-key.ts');

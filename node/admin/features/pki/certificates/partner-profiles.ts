@@ -11,9 +11,9 @@ import {
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { addedProfileNames } from '#node/formats/crypto/cms/added-ciphers.ts';
 import { chooseSending, signatureKind } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { contentCipherText } from '#node/formats/crypto/cms/content-cipher.ts';
+import { addedProfileNames } from '#node/formats/crypto/cms/extension-registry.ts';
 import { capabilitiesOfProfile, capabilityText } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';

@@ -3,7 +3,7 @@
  * what an operator assigned to either, also when that has ended. Keys that only sign are none of them.
  */
 import { fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import { reachStream } from '#domain/pki/partners/reach.ts';
+import { reachStream } from '#domain/pki/partners/key-assignments.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { clockOf, type PortParts } from '#node/admin/server/api/service-deps.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';

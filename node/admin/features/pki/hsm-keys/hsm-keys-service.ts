@@ -5,14 +5,14 @@ import {
   KEY_RESIDENCE_STREAM,
   type KeyResidence,
   keyResidenceDecider,
-} from '#domain/pki/keys/key-residence.ts';
+} from '#domain/pki/keys/key-storage-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
 import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import { profileFor } from '#node/pki/ca/effective-profile.ts';
 import { readKeyResidence } from '#node/pki/ca/generate-key.ts';
-import { profileFor } from '#node/pki/ca/profile-in-use.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';

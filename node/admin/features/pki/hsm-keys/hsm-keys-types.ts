@@ -1,6 +1,6 @@
 /** What the management may do about private keys in hardware security modules (HSM); shapes and errors as in `admin-request.ts`. */
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
-import type { KeyResidence } from '#domain/pki/keys/key-residence.ts';
+import type { KeyResidence } from '#domain/pki/keys/key-storage-policy.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ResidentUse } from '#node/pki/keys/port.ts';
 

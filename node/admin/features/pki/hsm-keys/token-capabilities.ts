@@ -1,5 +1,5 @@
 /** Whether this gateway's token can use the keys that an operator wants made there. One that it makes and cannot use stops mail. */
-import type { KeyResidence } from '#domain/pki/keys/key-residence.ts';
+import type { KeyResidence } from '#domain/pki/keys/key-storage-policy.ts';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 

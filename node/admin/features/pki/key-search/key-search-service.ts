@@ -10,12 +10,12 @@ import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
-import { loneRevocations } from '#node/formats/crypto/openpgp/lone-revocations.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
+import { loneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import type { FoundKeys } from '#node/pki/key-search/answer.ts';
-import { askSource, isKeyServer } from '#node/pki/key-search/ask-source.ts';
+import type { FoundKeys } from '#node/pki/key-search/lookup-result.ts';
+import { askSource, isKeyServer } from '#node/pki/key-search/sources.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { FoundKey, KeySearchPort, SourceFindings } from './key-search-types.ts';
 

@@ -11,7 +11,7 @@ import { type PortParts, perform, unavailable } from '#node/admin/server/api/ser
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { askTimeStamp } from '#node/pki/time-stamps/time-stamp-servers.ts';
+import { askTimeStamp } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { TimeStampServerChange, TimeStampServerRow, TimeStampsPort } from './time-stamps-types.ts';

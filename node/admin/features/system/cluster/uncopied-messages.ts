@@ -4,7 +4,7 @@ import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { cannotBeCopied } from '#node/cluster/shadow/uncopied.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import type { UncopiedRow } from './cluster-types.ts';
 
 export async function uncopiedMessages(

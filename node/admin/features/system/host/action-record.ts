@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type MachineAct, machineActsDecider, machineStream } from '#domain/admin/system/machine-acts.ts';
+import { type MachineAct, machineActsDecider, machineStream } from '#domain/admin/system/machine-events.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type PortParts } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';

@@ -1,7 +1,7 @@
 /** This machine: how it is, and what operators do to it. */
 import { existsSync, readdirSync } from 'node:fs';
 import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
-import type { RunLevel } from '#domain/admin/system/machine-acts.ts';
+import type { RunLevel } from '#domain/admin/system/machine-events.ts';
 import type { StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';

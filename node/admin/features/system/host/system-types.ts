@@ -1,6 +1,6 @@
 /** What the management asks of the machines: how each one is, its run level, its processes, its log level. */
 import { z } from 'zod';
-import { RUN_LEVELS } from '#domain/admin/system/machine-acts.ts';
+import { RUN_LEVELS } from '#domain/admin/system/machine-events.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { LOG_LEVELS, type SetLogLevel } from '#node/platform/levels/log-level.ts';

@@ -1,9 +1,9 @@
 /** What an entry of a directory says of the account behind a person. Pure. */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { idKey } from '#domain/users/aliases.ts';
 import { addressesIn, oneLine } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { idKey } from '#domain/users/other-names.ts';
 import { accountKind } from '#node/admin/features/users/directory/account-kind.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 

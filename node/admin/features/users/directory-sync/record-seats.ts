@@ -2,7 +2,7 @@
 import type { Draft } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Decider, Instant } from '#domain/kernel/decider.ts';
-import { reachDecider, reachStream } from '#domain/pki/partners/reach.ts';
+import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';

@@ -3,10 +3,10 @@
  * from it. What reads such files decides what each attribute is.
  */
 
+import { accountKey, distinguishedKey } from '#domain/users/aliases.ts';
 import { DIRECTORY_ATTRIBUTES } from '#domain/users/attribute-names.ts';
 import { commonName } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { accountKey, distinguishedKey } from '#domain/users/other-names.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import { foreignId, securityId } from '#node/platform/fetch/security-id.ts';

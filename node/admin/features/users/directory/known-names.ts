@@ -1,7 +1,8 @@
 /** Whom a list of groups means by a member. Each kind of name is looked for among its own kind alone. Pure. */
+
+import { accountKey, distinguishedKey, shownKey } from '#domain/users/aliases.ts';
 import { commonName, isDistinguished } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { accountKey, distinguishedKey, shownKey } from '#domain/users/other-names.ts';
 import { foreignId } from '#node/platform/fetch/security-id.ts';
 
 /** What lists that were imported before know of names in this one. */

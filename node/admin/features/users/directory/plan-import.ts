@@ -1,7 +1,8 @@
 /** What a file would change in the directory of people, before anything is changed. */
+
+import { withoutKind } from '#domain/users/aliases.ts';
 import { directoryKey } from '#domain/users/directories.ts';
 import { entryKey, type ListChange, type ListEntry, listChange } from '#domain/users/list-entry.ts';
-import { withoutKind } from '#domain/users/other-names.ts';
 import { type ListKind, takesMany } from '#domain/users/people-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ReadModels } from '#projections/read-models.ts';

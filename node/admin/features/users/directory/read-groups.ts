@@ -1,5 +1,6 @@
 /** A list of groups: each line has a group and one member or several, which may be groups themselves. */
 
+import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/aliases.ts';
 import {
   addressesIn,
   commonName,
@@ -9,7 +10,6 @@ import {
   oneLine,
 } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/other-names.ts';
 import { isPlaceTitle, plainTitle } from './column-headers.ts';
 import { groupNames } from './group-names.ts';
 import {

@@ -1,8 +1,9 @@
 /** A list of people: one line each, or one for each of their groups. */
+
+import { accountKey, distinguishedKey, isAddress, shownKey } from '#domain/users/aliases.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { addressesIn, oneLine, valuesIn } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { accountKey, distinguishedKey, isAddress, shownKey } from '#domain/users/other-names.ts';
 import { isPlaceTitle, plainTitle } from './column-headers.ts';
 import { groupNames } from './group-names.ts';
 import type { LineProblem, ListedTable, Row } from './parse-table.ts';

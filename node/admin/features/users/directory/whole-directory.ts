@@ -1,7 +1,8 @@
 /** An export of a whole directory (`slapcat`, `ldifde`, `csvde`) has people and groups: it is a list of people, each with all groups. */
+
+import { isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { withGroupsAbove } from '#domain/users/nested-groups.ts';
-import { isGroupAddress } from '#domain/users/other-names.ts';
 import { plainTitle } from './column-headers.ts';
 import { type KnownNames, UNKNOWN_MEMBER } from './known-names.ts';
 import type { ListedTable, Row } from './parse-table.ts';

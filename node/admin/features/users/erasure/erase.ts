@@ -13,8 +13,8 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { reachDecider, reachStream } from '#domain/pki/partners/reach.ts';
 import { deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import {
   countsOf,

@@ -6,15 +6,15 @@
  * the limit that is set. A source that fails or is not reached in that time is reported, never taken for one without a key.
  */
 import type { FailedLookup, SignMethod } from '#domain/policy/facts.ts';
-import { loneRevocations } from '#node/formats/crypto/openpgp/lone-revocations.ts';
-import { withNewerCopy, withRevocation } from '#node/formats/crypto/openpgp/newer-copy.ts';
-import { keyOfAddress } from '#node/formats/crypto/openpgp/one-address.ts';
+import { keyOfAddress } from '#node/formats/crypto/openpgp/filter-user-ids.ts';
+import { withNewerCopy, withRevocation } from '#node/formats/crypto/openpgp/merge-key.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,
   importPublicKeys,
   type OpenPgpKeyDescription,
 } from '#node/formats/crypto/openpgp/public-key.ts';
+import { loneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FoundKeys, MailName, NewsJob } from '../contracts/discovered-keys.ts';

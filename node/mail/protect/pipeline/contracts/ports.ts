@@ -7,8 +7,8 @@ import type { ReceivedMail } from '#domain/mail/stages.ts';
 import type { ExtensionSettings } from '#node/formats/extensions/load-extensions.ts';
 import type { PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
 import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
-import type { PdfKeysPort } from '#node/pki/keys/pdf-port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Ask } from './requests.ts';
 

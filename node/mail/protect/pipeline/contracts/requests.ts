@@ -25,12 +25,12 @@ import type { Reader } from '#domain/users/deputy.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
 import type { MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
-import type { SourceAnswer } from '#node/pki/key-search/answer.ts';
+import type { SourceAnswer } from '#node/pki/key-search/lookup-result.ts';
 import type { KeysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import type { OpenPgpSignersAnswer } from '#node/pki/keyring/openpgp-signers.ts';
 import type { OwnCertificate, OwnOpenPgpKey } from '#node/pki/keyring/own-keys.ts';
 import type { SigningKeys, SigningKeysRequest } from '#node/pki/keyring/signing-keys.ts';
-import type { TimeStampAnswer, TimeStampQuestion } from '#node/pki/time-stamps/time-stamp-servers.ts';
+import type { TimeStampAnswer, TimeStampQuestion } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { SignerAnswer, SignerQuestion } from '#node/pki/validation/port.ts';
 import type { Announced, FoundKeys, SentKey } from './discovered-keys.ts';
 

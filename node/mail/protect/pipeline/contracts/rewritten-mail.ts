@@ -5,7 +5,7 @@ import type { FailureName } from '#domain/kernel/outcome.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { MailboxCopy, PlannedMail, Version } from '#domain/mail/stages.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
-import type { PdfMailbox } from '#node/pki/keys/pdf-port.ts';
+import type { PdfMailbox } from '#node/pki/keys/restricted-ports.ts';
 import type { MailboxAnswer, PdfPasswordAnswer, RecipientKeys } from './requests.ts';
 
 export type KeyFiles = Readonly<Record<SignMethod, readonly SmallFile[]>>;

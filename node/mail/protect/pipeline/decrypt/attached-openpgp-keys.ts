@@ -13,7 +13,7 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { autocryptKey } from '#domain/mail/autocrypt.ts';
 import type { LayerReport, SignatureProblem } from '#domain/mail/verdict.ts';
-import { withNewerCopy } from '#node/formats/crypto/openpgp/newer-copy.ts';
+import { withNewerCopy } from '#node/formats/crypto/openpgp/merge-key.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,

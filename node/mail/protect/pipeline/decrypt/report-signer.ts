@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { SignerReport } from '#node/formats/crypto/cms/judge-signer.ts';
+import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';

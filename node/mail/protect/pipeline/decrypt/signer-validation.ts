@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import type { TimeStampReport } from '#domain/mail/verdict.ts';
-import type { SignerReport } from '#node/formats/crypto/cms/judge-signer.ts';
+import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import type { SignerAnswer, SignerQuestion } from '#node/pki/validation/port.ts';
 import type { Ask } from '../contracts/requests.ts';

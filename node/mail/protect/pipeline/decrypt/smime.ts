@@ -13,7 +13,7 @@ import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
-import type { SeenRecipients } from '#node/formats/crypto/cms/seen-recipients.ts';
+import type { SeenRecipients } from '#node/formats/crypto/cms/recipient-cache.ts';
 import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import type { OpeningMail } from '../content/content.ts';

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it, type TestContext } from 'node:test';
-import type { RunLevel } from '#domain/admin/system/machine-acts.ts';
+import type { RunLevel } from '#domain/admin/system/machine-events.ts';
 import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alarm-mails.ts';
 import { alarmWatch, type WatchParts } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
 import { alarmsPort } from '#node/admin/features/monitoring/alerts/alerts-service.ts';

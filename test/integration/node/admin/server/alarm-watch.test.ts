@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, beforeEach, it } from 'node:test';
-import { ALARM_CHANNELS_STREAM } from '#domain/admin/operators/alarm-channels.ts';
+import { ALARM_CHANNELS_STREAM } from '#domain/admin/operators/alert-channels.ts';
 import type { AlarmMessage } from '#node/admin/features/monitoring/alerts/alarm-messages.ts';
 import {
   type AlarmWatch,

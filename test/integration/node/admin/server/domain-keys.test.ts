@@ -11,7 +11,7 @@ import type { DomainKeysPort } from '#node/admin/features/pki/domain-keys/domain
 import { metaOf, seen } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
-import { renewPeople } from '#node/pki/ca/renew-ending.ts';
+import { renewPeople } from '#node/pki/ca/renewal.ts';
 import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { signingKeysOf } from '#node/pki/keyring/signing-keys.ts';

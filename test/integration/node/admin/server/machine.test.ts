@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
-import { machineStream } from '#domain/admin/system/machine-acts.ts';
+import { machineStream } from '#domain/admin/system/machine-events.ts';
 import { recordNotedActs } from '#node/admin/features/system/host/action-record.ts';
 import { actOnMachine } from '#node/admin/features/system/host/local-host.ts';
 import { systemAlarms } from '#node/admin/features/system/host/system-alarms.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { CHOSEN_ACTS } from '#domain/admin/approvals/consent-policy.ts';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { operatorsPort } from '#node/admin/features/access/operators/operators-service.ts';
 import { rolesPort } from '#node/admin/features/access/roles/roles-service.ts';

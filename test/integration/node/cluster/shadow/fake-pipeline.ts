@@ -21,8 +21,8 @@ import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { goneFromQueue, listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { goneFromQueue, listQueue } from '#node/storage/queue/queue-tools.ts';
 import { holdIdOf, sealedOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { FakeGateway } from './fake-cluster.ts';

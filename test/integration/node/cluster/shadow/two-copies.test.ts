@@ -14,7 +14,7 @@ import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
 import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { dropHeld, heldMails, holdIdOf } from '#node/storage/spool/hold-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { copiesOf } from '../../../../support/cluster/two-copies.ts';

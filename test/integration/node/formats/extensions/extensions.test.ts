@@ -11,8 +11,8 @@ import { chooseSending } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { capabilitiesOfProfile } from '#node/formats/crypto/cms/sending-profiles.ts';
+import { tryExtensions } from '#node/formats/extensions/check-extensions.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
-import { tryExtensions } from '#node/formats/extensions/try-extensions.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { People } from '../../../../support/node/formats/crypto/cms/people.ts';
 

@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { reachDecider, reachStream } from '#domain/pki/partners/reach.ts';
+import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';

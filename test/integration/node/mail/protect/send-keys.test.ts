@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
 import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';

@@ -34,7 +34,7 @@ import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
 import { stampMail } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';

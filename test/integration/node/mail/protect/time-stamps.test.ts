@@ -5,7 +5,7 @@ import pino from 'pino';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { TimeStampEvent } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
-import { type TimeStampAnswer, timeStamps } from '#node/pki/time-stamps/time-stamp-servers.ts';
+import { type TimeStampAnswer, timeStamps } from '#node/pki/time-stamps/time-stamp-client.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';

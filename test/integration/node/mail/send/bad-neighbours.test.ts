@@ -1,7 +1,7 @@
 /** Next servers that are down, silent or slow, beside good ones: those notice nothing, and the queue drains afterwards. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
   type RunningSend,

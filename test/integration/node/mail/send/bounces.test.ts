@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { dialBy } from '#node/mail/send/connections/dial.ts';
 import { dropQueueCommand, runQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
   empty,

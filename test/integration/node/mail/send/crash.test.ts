@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import { sendPermissions } from '#node/mail/send/permissions.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
   empty,

@@ -6,7 +6,7 @@ import { createSecureContext, type SecureContext } from 'node:tls';
 import { dialBy } from '#node/mail/send/connections/dial.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { secureDns } from '#node/platform/fetch/secure-dns.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
 import { dnsRecord, tlsaFor } from '../../../../support/node/mail/send/dns-records.ts';

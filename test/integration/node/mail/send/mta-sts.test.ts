@@ -9,7 +9,7 @@ import { type Dial, dialBy } from '#node/mail/send/connections/dial.ts';
 import { type StsPolicies, stsPolicies } from '#node/mail/send/tls/sts-policies.ts';
 import { isAllowedMx, parseStsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {

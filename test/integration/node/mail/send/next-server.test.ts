@@ -5,7 +5,7 @@ import { dialBy } from '#node/mail/send/connections/dial.ts';
 import { asksForLess } from '#node/mail/send/destinations/throttle.ts';
 import { type Answer, answerOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
   empty,

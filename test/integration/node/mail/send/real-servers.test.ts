@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import {
   type Postfix,
   postfix,

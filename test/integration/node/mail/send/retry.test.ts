@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { afterDeferral } from '#node/mail/send/attempts/retry-schedule.ts';
 import { dropQueueCommand, type QueueCommand } from '#node/storage/queue/queue-command.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
   empty,

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { queueFileOf } from '#node/storage/queue/queue-header.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import { routeTo, runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath, type QueuedState } from '#node/storage/queue/queue-state.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import { smtpSink } from '../../../../support/node/mail/send/real-servers.ts';
 import {

@@ -8,7 +8,7 @@ import { createSocket } from 'node:dgram';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {
   ALICE,

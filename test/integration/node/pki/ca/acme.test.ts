@@ -10,8 +10,8 @@ import {
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
 import { challengeAnswers } from '#node/mail/protect/requests/acme-challenges.ts';
-import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/ask-issuer.ts';
 import { acme } from '#node/pki/ca/connectors/acme.ts';
+import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/external-enrolment.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

@@ -12,7 +12,7 @@ import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-residence.ts';
+import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-storage-policy.ts';
 import { handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';

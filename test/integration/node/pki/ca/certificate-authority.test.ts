@@ -13,7 +13,7 @@ import { personDecider, personStream, type SmimeEquipment } from '#domain/users/
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
+import { listVerdict, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';

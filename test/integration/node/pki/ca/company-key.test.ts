@@ -9,8 +9,8 @@ import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { personDecider } from '#domain/users/person.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
-import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
-import { renewOpenPgpKeys } from '#node/pki/ca/renew-ending.ts';
+import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
+import { renewOpenPgpKeys } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';

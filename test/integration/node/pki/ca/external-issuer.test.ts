@@ -11,10 +11,10 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/ask-issuer.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { est } from '#node/pki/ca/connectors/est.ts';
-import { askForAll } from '#node/pki/ca/external-certificates.ts';
+import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/external-enrolment.ts';
+import { askForAll } from '#node/pki/ca/external-enrolment-job.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

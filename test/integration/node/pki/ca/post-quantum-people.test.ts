@@ -15,7 +15,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
 import { issuerFor } from '#node/pki/ca/own-authority.ts';
-import { renewPeople } from '#node/pki/ca/renew-ending.ts';
+import { renewPeople } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {

@@ -12,7 +12,7 @@ import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprin
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
-import { equipOpenPgp, renewOneOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { equipOpenPgp, renewOneOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {

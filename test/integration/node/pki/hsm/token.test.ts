@@ -16,7 +16,7 @@ import pkcs11 from 'pkcs11js';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { type SessionPool, sessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { hsmToken, type Token } from '#node/pki/hsm/process/token.ts';
-import { guard } from '#node/pki/hsm/thread/guard.ts';
+import { guard } from '#node/pki/hsm/thread/key-protection.ts';
 import { sealingKey } from '#node/pki/hsm/thread/sealing-keys.ts';
 import { loadModule, openSession } from '#node/pki/hsm/thread/token-session.ts';
 import { processLog } from '#node/platform/runtime/log.ts';

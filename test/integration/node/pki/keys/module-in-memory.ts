@@ -2,9 +2,9 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
-import { makeKey } from '#node/pki/keys/process/make-key.ts';
+import type { ResidentParts } from '#node/pki/keys/process/hsm-keys.ts';
+import { makeKey } from '#node/pki/keys/process/pkcs8-keys.ts';
 import { sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
-import type { ResidentParts } from '#node/pki/keys/process/resident-keys.ts';
 
 export type Module = NonNullable<ResidentParts['hsm']> & { isAway: boolean; operations: number };
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createCipheriv, createHash, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { packet, packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { importOpenPgpKey } from '#node/pki/keys/process/openpgp-make.ts';
+import { importOpenPgpKey } from '#node/pki/keys/process/openpgp-keys.ts';
 import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
 
 const ALGORITHM_ECDH = 18;

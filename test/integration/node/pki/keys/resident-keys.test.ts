@@ -17,9 +17,9 @@ import {
 } from '#node/cluster/peer/resident-key-route.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
+import type { AskGateways } from '#node/pki/keys/forwarding-port.ts';
 import type { MadeInHsm } from '#node/pki/keys/port.ts';
-import { ResidentKeys, residentKey } from '#node/pki/keys/process/resident-keys.ts';
-import type { AskGateways } from '#node/pki/keys/resident-port.ts';
+import { ResidentKeys, residentKey } from '#node/pki/keys/process/hsm-keys.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import {
   memoryLedger,

@@ -11,7 +11,7 @@ import { keyHomePort } from '#node/admin/features/pki/master-key/master-key-serv
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { hsmToken } from '#node/pki/hsm/process/token.ts';
-import { KeyHomeChore, type KeyHomePorts, OwnToken } from '#node/pki/keys/process/key-home-chore.ts';
+import { KeyHomeChore, type KeyHomePorts, OwnToken } from '#node/pki/keys/process/master-key-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
 import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { responders } from '#node/pki/revocation/responders.ts';
+import { responders } from '#node/pki/revocation/ocsp-client.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { freePort } from '../../../../support/free-port.ts';

@@ -19,7 +19,7 @@ import {
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { writeOcspRefusal, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
-import { responders } from '#node/pki/revocation/responders.ts';
+import { responders } from '#node/pki/revocation/ocsp-client.ts';
 import {
   DAY,
   inFolder,

@@ -14,7 +14,7 @@ import type {
 import { isStale } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
-import { DirectoriesProjection } from '#projections/key-search.ts';
+import { DirectoriesProjection } from '#projections/single-streams.ts';
 
 const HOUR = 3_600_000;
 const none = { count: 0, first: [] };

@@ -7,8 +7,8 @@ import { personView } from '#node/admin/features/users/directory/user-view.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
-import { DirectoriesProjection } from '#projections/key-search.ts';
 import { PolicyProjection } from '#projections/policy.ts';
+import { DirectoriesProjection } from '#projections/single-streams.ts';
 
 const STAFF = `Mail;Department;Groups
 anna@example.org;Management;Board

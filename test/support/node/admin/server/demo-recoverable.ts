@@ -1,7 +1,7 @@
 /** Keys of somebody who was here for years, for the management's own tests. */
 
 import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { EndingRow } from '#node/pki/ca/endings.ts';
+import type { EndingRow } from '#node/pki/ca/expiries.ts';
 
 const DAY = 86_400_000;
 

@@ -3,7 +3,7 @@
 import { publicKeys } from '#node/partners/key-server/answers/public-keys.ts';
 import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { meta, type ScratchGateway, SETTINGS, scratchGateway } from '../../pki/ca/scratch-gateway.ts';
 

@@ -3,11 +3,11 @@
 import type { StatusPorts } from '#node/pki/revocation/certificate-status.ts';
 import { validation } from '#node/pki/revocation/certificate-status.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
-import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
-import { fetchedLists } from '#node/pki/revocation/fetched-lists.ts';
+import { fetchedLists } from '#node/pki/revocation/crl-cache.ts';
+import type { ListFolder } from '#node/pki/revocation/crl-store.ts';
+import { fetchedIssuers } from '#node/pki/revocation/issuer-cache.ts';
 import { KnownAuthorities } from '#node/pki/revocation/known-authorities.ts';
-import type { ListFolder } from '#node/pki/revocation/list-folder.ts';
-import { responders } from '#node/pki/revocation/responders.ts';
+import { responders } from '#node/pki/revocation/ocsp-client.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 
 const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;

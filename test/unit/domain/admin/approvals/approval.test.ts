@@ -1,7 +1,7 @@
 /** One request for consent: who may approve it, for how long, and what it is good for. */
 import { describe, it } from 'node:test';
 import { type ApprovalEvent, approvalDecider, REQUEST_LASTS_MS } from '#domain/admin/approvals/approval.ts';
-import { CHOSEN_ACTS } from '#domain/admin/approvals/consent-policy.ts';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import { specification } from '../../specification.ts';
 
 const { given } = specification(approvalDecider);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { type KeyEvent, type KeyFacts, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
-import { isMadeInHsm, keyResidenceDecider } from '#domain/pki/keys/key-residence.ts';
+import { isMadeInHsm, keyResidenceDecider } from '#domain/pki/keys/key-storage-policy.ts';
 import {
   type PartnerKeyEvent,
   type PartnerKeyFacts,

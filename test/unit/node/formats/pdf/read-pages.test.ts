@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { foreignPagesSchema } from '#node/formats/pdf/read/foreign-pages.ts';
+import { foreignPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
 import { readPages } from '#node/formats/pdf/read/read-pages.ts';
 
 /** As Chromium writes it: a table of references, objects in the clear. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { registerHooks } from 'node:module';
 import { it } from 'node:test';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
-import { OpenedKeys } from '#node/pki/keys/process/opened-keys.ts';
+import { OpenedKeys } from '#node/pki/keys/process/key-cache.ts';
 import type { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
 
 it('an OpenPGP key is not called malformed while the code that reads it is away', async () => {

@@ -9,7 +9,7 @@ import {
   type KeyHomePorts,
   OwnToken,
   type OwnTokenPorts,
-} from '#node/pki/keys/process/key-home-chore.ts';
+} from '#node/pki/keys/process/master-key-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
 

@@ -5,9 +5,9 @@ import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
-import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
-import type { ListFolder, StoredList } from '#node/pki/revocation/list-folder.ts';
-import { responders } from '#node/pki/revocation/responders.ts';
+import type { ListFolder, StoredList } from '#node/pki/revocation/crl-store.ts';
+import { fetchedIssuers } from '#node/pki/revocation/issuer-cache.ts';
+import { responders } from '#node/pki/revocation/ocsp-client.ts';
 import type { ExchangeRequest, ExchangeResult, FetchResult } from '#node/platform/fetch/port.ts';
 import { DAY, NOW, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {

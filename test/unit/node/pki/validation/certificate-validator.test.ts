@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { encryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
-import { fetchedIssuers } from '#node/pki/revocation/fetched-issuers.ts';
+import { fetchedIssuers } from '#node/pki/revocation/issuer-cache.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { ReadModels } from '#projections/read-models.ts';

@@ -6,8 +6,8 @@ import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { openMail } from '#node/mail/send/queue/queued-message.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { queueFileOf, queueIdOf, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { newCopy, type SendFolder, sendFolder } from '../../../../support/node/mail/send/running-send.ts';
 

@@ -10,7 +10,7 @@ import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { leftBehind } from '#node/storage/spool/young-garbage.ts';
+import { leftBehind } from '#node/storage/spool/minor-gc.ts';
 import { signerOf } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
 const [keyFile, certificateFile, sizeText, cipher] = process.argv.slice(2) as [

@@ -19,8 +19,8 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
+import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import {
   LARGE_LIST_ENTRIES,

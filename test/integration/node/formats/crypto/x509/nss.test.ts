@@ -10,7 +10,7 @@ import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
+import { listVerdict, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 

@@ -11,7 +11,7 @@ import { reportUris, sendTlsReports } from '#node/mail/protect/tls-reports/send-
 import { dialBy } from '#node/mail/send/connections/dial.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { listQueue } from '#node/storage/queue/queue-tools.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../../support/node/mail/send/next-hop.ts';
 import {
   empty,

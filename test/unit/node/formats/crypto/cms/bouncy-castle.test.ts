@@ -6,8 +6,8 @@ import { describe, it } from 'node:test';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, signedList } from '#node/formats/crypto/x509/list-verdict.ts';
-import { checkedPrivateKey } from '#node/pki/keys/process/make-key.ts';
+import { listVerdict, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { checkedPrivateKey } from '#node/pki/keys/process/pkcs8-keys.ts';
 import { decapsulateWith } from '#node/pki/keys/process/private-operations.ts';
 import { read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
 

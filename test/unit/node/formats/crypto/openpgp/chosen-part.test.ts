@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 import type { Key } from 'openpgp';
-import { oncePerMinute } from '#node/formats/crypto/openpgp/parsed-keys.ts';
+import { oncePerMinute } from '#node/formats/crypto/openpgp/key-cache.ts';
 
 const key = {} as Key;
 const at = (seconds: number): Date => new Date(seconds * 1000);

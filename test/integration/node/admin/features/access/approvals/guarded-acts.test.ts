@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { CHOSEN_ACTS } from '#domain/admin/approvals/consent-policy.ts';
+import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';

@@ -4,7 +4,7 @@ import { after, before, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
 import type { PortParts } from '#node/admin/server/api/service-deps.ts';
-import { equipOpenPgp } from '#node/pki/ca/equip-openpgp.ts';
+import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   meta,

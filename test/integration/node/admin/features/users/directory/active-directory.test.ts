@@ -26,7 +26,7 @@ import { readings } from '#node/admin/features/users/directory-sync/readings.ts'
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
-import { askSource } from '#node/pki/key-search/ask-source.ts';
+import { askSource } from '#node/pki/key-search/sources.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { changeDirectory } from '#node/platform/fetch/change-directory.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';

@@ -1,0 +1,77 @@
+/** What a key can do now by the rules for sending, and in words that people can act on why not. */
+import { config } from 'openpgp';
+import { publicKeyName, READING } from './algorithms.ts';
+import { judgedAt, parsedKey } from './key-cache.ts';
+
+export type Ability =
+  | { readonly can: true }
+  | { readonly can: false; readonly why: 'ended'; readonly atMs: number }
+  /** `algorithm` is read, but no longer used for new mail. */
+  | { readonly can: false; readonly why: 'weak'; readonly algorithm: string }
+  /** The secret of that part of our key is not here: it is on a smartcard, or the primary key is kept offline. */
+  | { readonly can: false; readonly why: 'elsewhere' }
+  /** No part of the key is for that, or it was revoked. */
+  | { readonly can: false; readonly why: 'none' };
+
+export interface KeyAbilities {
+  readonly sign: Ability;
+  readonly encrypt: Ability;
+}
+
+type ParsedKey = Awaited<ReturnType<typeof parsedKey>>;
+type Part = Awaited<ReturnType<ParsedKey['getSigningKey']>>;
+/** The part of the key that would be used; rejects when there is none. */
+type Choose = (date: Date, by: typeof config) => Promise<Part>;
+
+/** Throws `malformed` or `too-large`. */
+export async function abilitiesOfKey(publicKey: Uint8Array, atMs: number): Promise<KeyAbilities> {
+  const key = await parsedKey(publicKey);
+  const date = judgedAt(atMs);
+  const ends = await endsOf(key, date);
+  return {
+    sign: await abilityOf((at, by) => key.getSigningKey(undefined, at, undefined, by), date, ends),
+    encrypt: await abilityOf((at, by) => key.getEncryptionKey(undefined, at, undefined, by), date, ends),
+  };
+}
+
+/** Of a key of ours of which only the secrets of `secretParts` are here (fingerprints). */
+export async function abilitiesOfOwnKey(
+  publicKey: Uint8Array,
+  secretParts: readonly string[],
+  atMs: number,
+): Promise<KeyAbilities> {
+  const key = await parsedKey(publicKey);
+  const { sign, encrypt } = await abilitiesOfKey(publicKey, atMs);
+  const date = judgedAt(atMs);
+  const here = async (ability: Ability, chosen: () => Promise<Part>): Promise<Ability> => {
+    if (!ability.can || secretParts.includes((await chosen()).getFingerprint())) return ability;
+    return { can: false, why: 'elsewhere' };
+  };
+  return {
+    sign: await here(sign, () => key.getSigningKey(undefined, date)),
+    encrypt: await here(encrypt, () => key.getEncryptionKey(undefined, date)),
+  };
+}
+
+async function abilityOf(choose: Choose, date: Date, ends: readonly number[]): Promise<Ability> {
+  const chosen = (at: Date, by: typeof config): Promise<Part | null> => choose(at, by).catch(() => null);
+  if (await chosen(date, config)) return { can: true };
+  const weak = await chosen(date, READING);
+  if (weak) {
+    return { can: false, why: 'weak', algorithm: publicKeyName(weak.getAlgorithmInfo()).name };
+  }
+  for (const end of ends) {
+    if (await chosen(new Date(end - 1000), READING)) return { can: false, why: 'ended', atMs: end };
+  }
+  return { can: false, why: 'none' };
+}
+
+/** When parts of the key ended, the latest first. */
+async function endsOf(key: ParsedKey, date: Date): Promise<number[]> {
+  const times = await Promise.all([
+    key.getExpirationTime(undefined, READING).catch(() => null),
+    ...key.subkeys.map((subkey) => subkey.getExpirationTime(date, READING).catch(() => null)),
+  ]);
+  const ended = times.flatMap((end) => (end instanceof Date && end <= date ? [end.getTime()] : []));
+  return [...new Set(ended)].sort((a, b) => b - a);
+}

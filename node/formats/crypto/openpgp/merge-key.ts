@@ -1,0 +1,87 @@
+/**
+ * What another copy of a known key adds to it: a later end, a revocation, a new subkey.
+ *
+ * Anybody can send a copy, so each signature counts only when the key made it, and nothing that is known is ever taken
+ * away: an old copy changes nothing. A user id that binds the key to a further address is left out; that is an operator's
+ * to say.
+ */
+import type { Key } from 'openpgp';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { judgedAt, KEY_BYTES_MAX, parsedKey } from './key-cache.ts';
+import { isSameSignature, joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
+import { TAG } from './packets.ts';
+import { addressOfUserId } from './user-id-address.ts';
+
+/** New ones in one copy; a key that is prolonged each month for years has fewer. Each costs a verification. */
+const SIGNATURES_MAX = 100;
+
+/** Null when the copy says nothing new. Both are binary transferable public keys of one fingerprint. */
+export async function withNewerCopy(
+  known: Uint8Array,
+  copy: Uint8Array,
+  atMs: number,
+): Promise<Uint8Array | null> {
+  const key = await parsedKey(known);
+  const parts = keyParts(known);
+  const bound = new Set(parts.filter(({ tag }) => tag === TAG.userId).map(addressIn));
+  const date = judgedAt(atMs);
+  let checked = 0;
+  let isNew = false;
+  for (const part of keyParts(copy)) {
+    const present = parts.find((one) => isSame(one, part));
+    if (
+      !present &&
+      (part.tag === TAG.publicKey || (part.tag === TAG.userId && !bound.has(addressIn(part))))
+    ) {
+      continue;
+    }
+    const accepted: Uint8Array[] = [];
+    let binds = present !== undefined;
+    for (const signature of part.signatures) {
+      if (present?.signatures.some((one) => isSameSignature(one, signature))) continue;
+      checked += 1;
+      if (checked > SIGNATURES_MAX) break;
+      const own = await ownSignature(key, part, signature, date);
+      // Some programs drop the signature that a newer one replaced, which an old copy still has.
+      if (own && (!own.binds || own.madeAtMs > (await boundSince(key, present, date))))
+        accepted.push(signature);
+      binds ||= own?.binds === true;
+    }
+    if (accepted.length === 0 || !binds) continue;
+    isNew = true;
+    if (present) present.signatures.push(...accepted);
+    else parts.push({ ...part, signatures: accepted });
+  }
+  if (!isNew) return null;
+  const whole = joinParts(inOrder(parts));
+  return whole.length > KEY_BYTES_MAX ? null : whole;
+}
+
+/** The same for a revocation signature that came without its key. */
+export function withRevocation(
+  known: Uint8Array,
+  signature: Uint8Array,
+  atMs: number,
+): Promise<Uint8Array | null> {
+  const primary = keyParts(known).slice(0, 1);
+  return withNewerCopy(known, joinParts(primary.map((part) => ({ ...part, signatures: [signature] }))), atMs);
+}
+
+/** When the newest signature was made that binds the part as it is known. */
+async function boundSince(key: Key, part: KeyPart | undefined, date: Date): Promise<number> {
+  const own = (part?.signatures ?? []).map((signature) =>
+    ownSignature(key, part as KeyPart, signature, date),
+  );
+  return Math.max(0, ...(await Promise.all(own)).map((one) => (one?.binds ? one.madeAtMs : 0)));
+}
+
+const isSame = (a: KeyPart, b: KeyPart): boolean => a.tag === b.tag && Buffer.compare(a.body, b.body) === 0;
+
+/** An empty text for a user id without an address. */
+function addressIn({ body }: KeyPart): string {
+  return addressKey(addressOfUserId(Buffer.from(body).toString('utf8')) ?? '');
+}
+
+/** RFC 9580 §10.1.1: user ids stand before subkeys. */
+const inOrder = (parts: readonly KeyPart[]): KeyPart[] =>
+  [TAG.publicKey, TAG.userId, TAG.publicSubkey].flatMap((tag) => parts.filter((part) => part.tag === tag));

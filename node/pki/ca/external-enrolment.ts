@@ -1,0 +1,237 @@
+/**
+ * Gets a person's certificate from an external issuer: makes key and request, asks by the connector of its protocol, checks
+ * the answer and puts the certificate to use. Until then the person signs as before.
+ *
+ * Whatever the answer is, the log has it, so that any gateway can go on where this one ended.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import {
+  certificateOf,
+  type ExternalRequest,
+  type ExternalRequestCommand,
+  externalRequestDecider,
+  externalRequestStream,
+  seenBy,
+} from '#domain/pki/certificates/external-request.ts';
+import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import {
+  appendSurely,
+  type CommandMeta,
+  draftOf,
+  execute,
+  loadState,
+  stepOf,
+} from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { betterEquipment } from './certified-keys.ts';
+import type { ConnectorPorts } from './connectors/connector.ts';
+import { CONNECTORS } from './connectors/connectors.ts';
+import { addImportDrafts, chainAbove, isAnswerTo } from './csr-response.ts';
+import { makePersonRequest } from './person-csr.ts';
+
+export interface IssuerPorts extends ConnectorPorts, CaPorts {
+  readonly keys: CaPorts['keys'] & ConnectorPorts['keys'];
+  readonly models: ReadModels;
+  /** Resolves when the read models show all that is in the log. */
+  readonly seen: () => Promise<void>;
+}
+
+export interface PersonToAskFor {
+  readonly address: string;
+  readonly name: string;
+  /** After a refusal: with the key that there is. An operator may have changed what keys are made. */
+  readonly keepsRefusedKey: boolean;
+}
+
+export type IssuerEnd =
+  | { readonly kind: 'issued'; readonly certificate: string; readonly notAfterMs: number }
+  /** `why`: what stands in the way; empty where the issuer wants more time. */
+  | { readonly kind: 'waits'; readonly askAtMs: number; readonly why: string }
+  | { readonly kind: 'refused'; readonly why: string }
+  | { readonly kind: 'not-possible'; readonly refusal: PersonRefusal | 'not-our-domain' };
+
+type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
+
+const FAILED_MIN_MS = 60_000;
+const FAILED_MAX_MS = 3_600_000; // Back within the hour after the issuer is.
+const LATER_MAX_MS = DAY_MS;
+const PATIENCE_MAX_MS = 30 * DAY_MS; // A server may write any time.
+
+export async function askIssuer(
+  ports: IssuerPorts,
+  settings: CaSettings,
+  issuer: ExternalIssuer,
+  person: PersonToAskFor,
+  meta: CommandMeta,
+): Promise<IssuerEnd> {
+  const address = addressKey(person.address);
+  const stream = externalRequestStream(address);
+  const stored = await ports.ledger.readStream(stream);
+  const state = seenBy(foldStream(externalRequestDecider, stored), issuer.url);
+  // RFC 7030 §4.2.3: not before the time that it gave.
+  if (state.status === 'waiting' && state.why === '' && state.askAt > meta.atMs) {
+    return { kind: 'waits', askAtMs: state.askAt, why: '' };
+  }
+  const waiting =
+    state.status === 'waiting' ? state : await begin(ports, settings, issuer, { ...person, address }, meta);
+  if ('refusal' in waiting) return { kind: 'not-possible', refusal: waiting.refusal };
+
+  const { request, renews, resume } = waiting;
+  const answer = await CONNECTORS[issuer.protocol].ask(ports, issuer, {
+    address,
+    request: fromBase64Url(request),
+    renews: (await renewable(ports, renews, address)) !== null,
+    resume,
+  });
+  const at = ports.nowMs();
+  const tell = (command: ExternalRequestCommand) =>
+    execute(ports.ledger, externalRequestDecider, stream, command, stepOf(meta, 'answer'));
+  const refused = async (why: string): Promise<IssuerEnd> => {
+    await tell({ type: 'RefuseExternalRequest', why, at });
+    return { kind: 'refused', why };
+  };
+  switch (answer.kind) {
+    case 'refused':
+      return refused(answer.why);
+    case 'failed':
+    case 'later': {
+      const why = answer.kind === 'failed' ? answer.why : '';
+      const since = answer.kind === 'later' ? (answer.sinceMs ?? waiting.since) : waiting.since;
+      const askAt = nextTime(since, answer.askAtMs ?? null, at);
+      const next = answer.kind === 'later' ? answer.resume : resume;
+      await tell({ type: 'PutOffExternalRequest', askAt, why, resume: next, instead: resume, at });
+      return { kind: 'waits', askAtMs: askAt, why };
+    }
+    case 'issued': {
+      const issued = readIssued(answer.certificates, request, address, at);
+      if (issued.kind === 'useless') return refused(issued.why);
+      await recordIssued(ports, issued, { address, keyId: waiting.keyId }, { ...meta, atMs: at });
+      await putToUse(ports, address, { ...meta, atMs: at });
+      const { sha256, notAfterMs } = issued.own;
+      return { kind: 'issued', certificate: sha256, notAfterMs };
+    }
+  }
+}
+
+/** A quarter longer each time, so that an issuer that takes days makes no thousand events. */
+function nextTime(since: number, askAtMs: number | null, at: number): number {
+  const longer = (at - since) / 4;
+  if (askAtMs === null) return Math.round(at + Math.min(FAILED_MAX_MS, Math.max(FAILED_MIN_MS, longer)));
+  const askAt = Math.max(askAtMs, at + Math.min(LATER_MAX_MS, longer));
+  return Math.round(Math.min(askAt, at + PATIENCE_MAX_MS));
+}
+
+/** Records the request before it is sent: an answer is of use only to whoever has the key. */
+async function begin(
+  ports: IssuerPorts,
+  settings: CaSettings,
+  issuer: ExternalIssuer,
+  person: PersonToAskFor,
+  meta: CommandMeta,
+): Promise<Waiting | { readonly refusal: PersonRefusal | 'not-our-domain' }> {
+  const { address, name, keepsRefusedKey } = person;
+  const { url } = issuer;
+  const own = stepOf(meta, 'request');
+  const stream = externalRequestStream(address);
+  const stored = await ports.ledger.readStream(stream);
+  const before = foldStream(externalRequestDecider, stored);
+  const state = seenBy(before, url);
+  const drafts = [];
+  let sent: { readonly keyId: string; readonly request: string };
+  if (state.status === 'refused' && keepsRefusedKey) sent = { keyId: state.keyId, request: state.request };
+  else {
+    const old = await renewable(ports, certificateOf(state), address);
+    const algorithm = (await CONNECTORS[issuer.protocol].wantedKey?.(ports, issuer)) ?? undefined;
+    const wanted = { address, name, subject: old?.subject.der, algorithm };
+    const made = await makePersonRequest(ports, settings, wanted, meta);
+    if (made.kind === 'refused') return made;
+    sent = { keyId: made.key.keyId, request: toBase64Url(made.request) };
+    drafts.push(made.key.draft(1));
+  }
+  const requested = { type: 'ExternallyRequested', ...sent, issuer: url, at: meta.atMs } as const;
+  drafts.unshift(draftOf(externalRequestDecider, stream, requested, own, 0));
+  await appendSurely(ports.ledger, drafts, { stream, version: stored.length });
+  return externalRequestDecider.evolve(before, requested) as Waiting;
+}
+
+/**
+ * The certificate that a request renews, if both can have the same names, as RFC 7030 §4.2.2 wants it: the subject is
+ * copied, and there is no other name than the address.
+ */
+async function renewable(
+  { ledger }: IssuerPorts,
+  sha256: string | null,
+  address: string,
+): Promise<X509Certificate | null> {
+  if (sha256 === null) return null;
+  const known = await loadState(ledger, certificateDecider, certificateStream(sha256));
+  if (known.status !== 'known') return null; // Revoked: nothing to renew.
+  const certificate = readCertificate(fromBase64Url(known.facts.der));
+  const [name, ...others] = certificate.extensions.subjectAltName;
+  const isSame = others.length === 0 && name?.kind === 'rfc822' && name.value === address;
+  return isSame ? certificate : null;
+}
+
+async function putToUse(ports: IssuerPorts, address: string, meta: CommandMeta): Promise<void> {
+  await ports.seen();
+  const smime = betterEquipment(ports.models, address, meta.atMs);
+  if (!smime) return;
+  const command = { type: 'EquipWithSmime', smime, at: meta.atMs } as const;
+  const own = stepOf(meta, 'use');
+  await execute(ports.ledger, personDecider, personStream(address), command, own);
+}
+
+// What an external issuer answered: whether it is the certificate that was asked for, and its record in the log.
+
+export interface Issued {
+  readonly kind: 'good';
+  readonly own: X509Certificate;
+  /** Issuers up to a root, as far as they came along. */
+  readonly above: readonly X509Certificate[];
+}
+
+/** `certificates`: DER, in any order. `why`: for operators. */
+function readIssued(
+  certificates: readonly Uint8Array[],
+  request: Base64Url,
+  address: string,
+  atMs: number,
+): Issued | { readonly kind: 'useless'; readonly why: string } {
+  const all = readableCertificates(certificates);
+  const own = all.find((certificate) => isAnswerTo(request, certificate));
+  const useless = (why: string) => ({ kind: 'useless', why }) as const;
+  if (!own) return useless('it sent a certificate for another key');
+  if (!bindsAddress(own, address)) return useless(`its certificate does not name ${address}`);
+  if (isCa(own) || !allowsMailUsage(own, 'sign')) return useless('its certificate is not for signing mail');
+  if (own.notAfterMs <= atMs) return useless('its certificate has ended already');
+  return { kind: 'good', own, above: chainAbove(own, all).filter(isCa) };
+}
+
+/** The request is answered and the certificate known at once: neither without the other. */
+async function recordIssued(
+  { ledger }: Pick<CaPorts, 'ledger'>,
+  { own, above }: Issued,
+  { address, keyId }: { readonly address: string; readonly keyId: string },
+  given: CommandMeta,
+): Promise<void> {
+  const meta = stepOf(given, 'issued');
+  const at = meta.atMs;
+  const stream = externalRequestStream(address);
+  const { length: version } = await ledger.readStream(stream);
+  const { sha256: certificate, notAfterMs: notAfter } = own;
+  const answered = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
+  const drafts = [draftOf(externalRequestDecider, stream, answered, meta, 0)];
+  await addImportDrafts(ledger, drafts, { own, above, keyId }, meta);
+  await appendSurely(ledger, drafts, { stream, version });
+}

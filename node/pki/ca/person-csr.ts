@@ -1,0 +1,84 @@
+/**
+ * A certificate for one of our people from somebody else's authority, by file: the key is made here and never leaves, the
+ * request goes out, and the certificate comes in as any other import. Until then the person signs as before.
+ */
+
+import { createPublicKey } from 'node:crypto';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { keyStream } from '#domain/pki/keys/key-record.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
+import { type Der, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { extension, schemeForKey } from '#node/formats/crypto/x509/certificate-content.ts';
+import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
+import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { commonNameOf, mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { appendSurely, type CommandMeta, execute, loadState, stepOf } from '#node/storage/ledger/execute.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { profileFor } from './effective-profile.ts';
+import { generateKey, type KeyToRecord } from './generate-key.ts';
+
+export type PersonRequestResult =
+  /** PKCS#10, DER. */
+  | { readonly kind: 'done'; readonly request: Uint8Array }
+  | { readonly kind: 'refused'; readonly refusal: PersonRefusal | 'not-our-domain' };
+
+interface PersonRequest {
+  readonly key: KeyToRecord;
+  /** PKCS#10, DER. */
+  readonly request: Uint8Array;
+}
+
+export async function requestForPerson(
+  ports: CaPorts,
+  settings: CaSettings,
+  person: { readonly address: string; readonly name: string },
+  meta: CommandMeta,
+): Promise<PersonRequestResult> {
+  const made = await makePersonRequest(ports, settings, person, meta);
+  if (made.kind === 'refused') return made;
+  const { key, request } = made;
+  await appendSurely(ports.ledger, [key.draft(0)], { stream: keyStream(key.keyId), version: 0 });
+  return { kind: 'done', request };
+}
+
+/**
+ * Enrols the person where that is still to be done. The key is not recorded yet. `subject`: of the certificate that is to be
+ * renewed. `algorithm`: instead of the profile's.
+ */
+export async function makePersonRequest(
+  ports: CaPorts,
+  settings: CaSettings,
+  person: {
+    readonly address: string;
+    readonly name: string;
+    readonly subject?: Der | undefined;
+    readonly algorithm?: KeyAlgorithm | undefined;
+  },
+  meta: CommandMeta,
+): Promise<({ readonly kind: 'done' } & PersonRequest) | Extract<PersonRequestResult, { kind: 'refused' }>> {
+  const address = addressKey(person.address);
+  const name = address.slice(address.lastIndexOf('@') + 1);
+  const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(name));
+  if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
+  const { language } = domain.settings;
+  const enrol = { type: 'EnrolPerson', address, name: person.name, language, at: meta.atMs } as const;
+  const enrolled = await execute(ports.ledger, personDecider, personStream(address), enrol, meta);
+  if (enrolled.kind === 'refused') return enrolled;
+  const algorithm = person.algorithm ?? (await profileFor(ports, settings, name, domain.settings)).algorithm;
+  const keyMeta = stepOf(meta, 'key');
+  const key = await generateKey(ports, algorithm, { kind: 'person', address }, 'both', keyMeta);
+  const publicKey = createPublicKey({ key: Buffer.from(key.publicKey), format: 'der', type: 'spki' });
+  const request = await writeCertificateRequest(
+    {
+      subject: person.subject ?? writeName(commonNameOf(address)),
+      publicKey: key.publicKey,
+      extensions: [extension(OID.subjectAltName, sequence(mailboxName(address)))],
+    },
+    schemeForKey(publicKey),
+    (scheme, tbs) => ports.keys.sign({ keyId: key.keyId, scheme, tbs }),
+  );
+  return { kind: 'done', key, request };
+}

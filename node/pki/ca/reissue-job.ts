@@ -1,0 +1,133 @@
+/**
+ * Issues the certificates of many people anew, as `domain/pki/certificates/reissue.ts` has it, on one gateway at a time.
+ *
+ * Nothing is kept here that is needed to go on: after a restart, or on another gateway, whoever has no new certificate is
+ * next. Who fails is tried again ROUNDS_MAX times and then told in the report.
+ */
+
+import { randomUUID } from 'node:crypto';
+import {
+  REISSUE_STREAM,
+  type Reissue,
+  type ReissueCommand,
+  type ReissueFailure,
+  reissueDecider,
+} from '#domain/pki/certificates/reissue.ts';
+import { keysOf } from '#domain/users/person.ts';
+import { type CommandMeta, execute, loadState } from '#node/storage/ledger/execute.ts';
+import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { EnrolledPerson } from '#projections/people.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { certificatesToRevoke, peopleToReissue } from '#projections/reissue-work.ts';
+import type { CaPorts } from './ca-ports.ts';
+import type { CertificateAuthority } from './certificate-authority.ts';
+import { issuedAt } from './key-status.ts';
+import { revokeMany } from './revoke-certificate.ts';
+
+const PART_PEOPLE = 8; // A pause is obeyed after so many; enough to keep the pool that makes keys busy.
+const ROUNDS_MAX = 3;
+const FAILURES_TOLD_MAX = 200; // An operator reads a page; the others are counted.
+const REVOKED_AT_ONCE = 990; // Ten appends.
+
+export interface ReissuePorts {
+  readonly ca: CaPorts;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
+  readonly authority: Pick<CertificateAuthority, 'enrol' | 'ensureCrl'>;
+  readonly models: ReadModels;
+  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly node: string;
+  readonly nowMs: () => number;
+  /** Resolves after so long, or when the process stops. */
+  readonly wait: (ms: number) => Promise<void>;
+}
+
+type Running = Extract<Reissue, { status: 'running' }>;
+
+/** Does a part of the work. False when there is nothing to do now. */
+export type ReissueStep = () => Promise<boolean>;
+
+export function reissueStep(ports: ReissuePorts): ReissueStep {
+  const { ledger, authority, models, feed, nowMs } = ports;
+  const tries = new Map<string, { count: number; why: string }>();
+  let begunAt = 0;
+
+  const meta = (): CommandMeta => ({
+    requestId: randomUUID(),
+    actor: `node/${ports.node}`,
+    reason: 'certificates issued anew',
+    atMs: nowMs(),
+  });
+  const tell = (command: ReissueCommand) => execute(ledger, reissueDecider, REISSUE_STREAM, command, meta());
+
+  async function seen(): Promise<void> {
+    await feed.reached((await ledger.head()).position);
+  }
+
+  return async () => {
+    const reissue = await loadState(ledger, reissueDecider, REISSUE_STREAM);
+    if (reissue.status !== 'running') return false;
+    if (begunAt !== reissue.begunAt) tries.clear();
+    begunAt = reissue.begunAt;
+    await seen();
+    const { plan, people } = reissue;
+    const left = [...peopleToReissue(models, plan.scope, begunAt, issuedAt)];
+    const next = left.filter(({ address }) => (tries.get(address)?.count ?? 0) < ROUNDS_MAX);
+    const done = people - left.length;
+    if (next.length > 0 && !reissue.firstIsDone && done >= (plan.first ?? 0)) {
+      await tell({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });
+      return false;
+    }
+    if (next.length > 0) {
+      const stage = reissue.firstIsDone ? PART_PEOPLE : Math.min(PART_PEOPLE, (plan.first ?? 0) - done);
+      await issueFor(reissue, next.slice(0, stage));
+      return true;
+    }
+    if (plan.revoke !== 'never' && (await revokeOld(reissue, left))) return true;
+    await authority.ensureCrl(meta());
+    const failed = [...tries].map(([address, { why }]): ReissueFailure => ({ address, why }));
+    const told = failed.slice(0, FAILURES_TOLD_MAX);
+    await tell({ type: 'EndReissue', done, failed: told, cancelled: false, at: nowMs() });
+    return false;
+  };
+
+  async function issueFor({ plan }: Running, part: readonly EnrolledPerson[]): Promise<void> {
+    const fromMs = nowMs();
+    const before = new Map(part.map(({ address, smime }) => [address, smime]));
+    await Promise.all(
+      part.map(async ({ address, name }) => {
+        const anew = { before: begunAt, keepKeys: plan.keepKeys };
+        const why = await authority.enrol({ address, name, atFirstNeed: true, anew }, meta()).then(
+          (result) => (result.kind === 'done' ? null : result.refusal),
+          (error: Error) => error.message,
+        );
+        if (why === null) tries.delete(address);
+        else tries.set(address, { count: (tries.get(address)?.count ?? 0) + 1, why });
+      }),
+    );
+    if (plan.revoke === 'at-once') {
+      const old = [...before].flatMap(([address, smime]) =>
+        smime && !tries.has(address) ? keysOf(smime).map(({ certificate }) => certificate) : [],
+      );
+      const known = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
+      await revokeMany(
+        ports.ca,
+        known.filter(({ status }) => status === 'known'),
+        plan.reason,
+        meta(),
+      );
+    }
+    if (plan.perMinute === null) return;
+    await ports.wait(Math.max(0, (part.length * 60_000) / plan.perMinute - (nowMs() - fromMs)));
+  }
+
+  /** Not of who has no new one: partners still need it. True when there may be more. */
+  async function revokeOld({ plan }: Running, failed: readonly EnrolledPerson[]): Promise<boolean> {
+    const kept = new Set(failed.map(({ address }) => address));
+    const old = [...certificatesToRevoke(models, plan.scope, begunAt, nowMs(), issuedAt)].filter(
+      ({ facts }) => !facts.addresses.some((address) => kept.has(address)),
+    );
+    await revokeMany(ports.ca, old.slice(0, REVOKED_AT_ONCE), plan.reason, meta());
+    return old.length > 0;
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Automatic renewal: users' certificates and OpenPGP keys (also of users who send nothing, because partners encrypt to them)
+ * and the issuing CAs.
+ */
+
+import { randomUUID } from 'node:crypto';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import { isImported } from '#domain/pki/keys/key-record.ts';
+import { type CommandMeta, errorCode, isLogAway, stepOf } from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { CaPorts } from './ca-ports.ts';
+import type { CertificateAuthority } from './certificate-authority.ts';
+import { isIssuerRevoked, smimeEquipmentOf } from './certified-keys.ts';
+import type { CompanyKeyPorts } from './company-key.ts';
+import { countPostQuantum } from './effective-profile.ts';
+import { RENEW_BEFORE_MS } from './key-status.ts';
+import { renewOneOpenPgp, VALIDITY_MS } from './openpgp-keys.ts';
+import { issuerFor, readAuthority } from './own-authority.ts';
+
+/** OpenPGP keys are renewed once a year, which leaves partners another year to replace their copy. */
+const OPENPGP_RENEW_BEFORE_MS = VALIDITY_MS / 2;
+/** Some ten milliseconds each; a company whose keys were all made in one week is through within days. */
+const OPENPGP_KEYS_MAX = 300;
+
+/** To be called every hour or so, on one gateway. Gives how many were renewed. One that cannot be holds up no other. */
+export async function renewOpenPgpKeys(
+  models: Pick<ReadModels, 'people' | 'ownKeys'>,
+  ports: CompanyKeyPorts,
+  meta: CommandMeta,
+  onFailure: (address: string, why: string) => void,
+): Promise<number> {
+  let renewed = 0;
+  for (const { address, openPgp } of [...models.people.people()]) {
+    if (renewed >= OPENPGP_KEYS_MAX) break;
+    if (openPgp === null || (openPgp.notAfter ?? Infinity) > meta.atMs + OPENPGP_RENEW_BEFORE_MS) continue;
+    const key = models.ownKeys.get(openPgp.keyId);
+    if (key?.status !== 'active' || isImported(key.facts) || !models.people.domainOf(address)) continue;
+    const own = stepOf(meta, address);
+    try {
+      if (await renewOneOpenPgp(ports, [openPgp.keyId], own)) renewed += 1;
+    } catch (error) {
+      if (isLogAway(error)) throw error; // For all of them.
+      onFailure(address, (error as Error).message);
+    }
+  }
+  return renewed;
+}
+
+/** In one go, every hour: ten thousand people whose certificates end on one day are done within a day. */
+const PEOPLE_MAX = 500;
+/** Longer than a person's certificate lasts: none is cut short by the end of its authority. */
+const AUTHORITY_BEFORE_MS = 855 * DAY_MS;
+
+/**
+ * Gives how many people have new certificates. One who gets none holds up nobody. Whose profile wants keys that withstand
+ * quantum computers, and who has none, gets them beside the others.
+ */
+export async function renewPeople(
+  ports: Pick<CaPorts, 'ledger'>,
+  authority: Pick<CertificateAuthority, 'enrol'>,
+  models: ReadModels,
+  meta: CommandMeta,
+  onFailure: (address: string, why: string) => void,
+): Promise<number> {
+  const at = meta.atMs;
+  let renewed = 0;
+  const postQuantum = new Map<string, number>();
+  for (const { domain } of models.people.domains()) {
+    postQuantum.set(domain, await countPostQuantum(ports, domain));
+  }
+  for (const { address, name, smime } of [...models.people.people()]) {
+    if (renewed >= PEOPLE_MAX) break;
+    const wanted = postQuantum.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
+    if (!smime) continue;
+    const signs = models.certificates.get(smime.signature.certificate);
+    const isDue = smime.notAfter < at + RENEW_BEFORE_MS || (signs && isIssuerRevoked(models, signs));
+    if (!isDue && wanted === 0) continue;
+    const good = smimeEquipmentOf(models, address, at, RENEW_BEFORE_MS);
+    if (good && (good.postQuantum?.length ?? 0) >= wanted) continue; // An imported one serves, too.
+    const request = { address, name, atFirstNeed: true };
+    const why = await authority.enrol(request, { ...meta, requestId: randomUUID() }).then(
+      (done) => (done.kind === 'done' ? null : done.refusal),
+      (error: Error) => error.message,
+    );
+    if (why === null) renewed += 1;
+    else onFailure(address, why);
+  }
+  return renewed;
+}
+
+/** Makes the next authority below our root in time. One whose root's key is in a safe, or not ours, is left to an alarm. */
+export async function renewAuthorities(
+  ports: CaPorts,
+  authority: Pick<CertificateAuthority, 'createIssuing'>,
+  meta: CommandMeta,
+): Promise<readonly AuthorityPurpose[]> {
+  const root = await readAuthority(ports);
+  if (!root || root.state.keyIsAway) return [];
+  const renewed: AuthorityPurpose[] = [];
+  for (const purpose of ['people', 'servers'] as const) {
+    const issuer = await issuerFor(ports, purpose);
+    if (!issuer?.facts.purpose || issuer.certificate.issuer.key !== root.certificate.subject.key) continue;
+    const { notAfter } = issuer.facts;
+    // A root that ends as soon has no better one to give.
+    if (notAfter >= meta.atMs + AUTHORITY_BEFORE_MS || notAfter >= root.facts.notAfter) continue;
+    try {
+      await authority.createIssuing(purpose, { ...meta, requestId: randomUUID() });
+      renewed.push(purpose);
+    } catch (error) {
+      if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
+    }
+  }
+  return renewed;
+}

@@ -1,0 +1,122 @@
+/**
+ * An authority for people's certificates below a root that is not ours: its request goes out, is signed elsewhere, and the
+ * certificate comes in with those above it.
+ */
+
+import { createPublicKey } from 'node:crypto';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
+import {
+  type AuthorityRequest,
+  ISSUING_STREAM,
+  issuingDecider,
+  nextAuthorityNumber,
+} from '#domain/pki/certificates/issuing.ts';
+import { breachesOfOtherIssuer } from '#node/formats/crypto/x509/authority-profile.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { schemeForKey } from '#node/formats/crypto/x509/certificate-content.ts';
+import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
+import { appendSurely, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
+import { ensureAuthority, nameBelow } from './ca-hierarchy.ts';
+import type { CaPorts, CaSettings } from './ca-ports.ts';
+import { addImportDrafts, chainAbove, isAnswerTo } from './csr-response.ts';
+import { generateKey } from './generate-key.ts';
+import { listAddress, readIssuing } from './own-authority.ts';
+
+/** Its key is made here and never leaves. */
+export async function requestAuthority(
+  ports: CaPorts,
+  settings: CaSettings,
+  meta: CommandMeta,
+): Promise<AuthorityRequest> {
+  const root = await ensureAuthority(ports, settings, stepOf(meta, 'root'));
+  const { state, version } = await readIssuing(ports);
+  const number = nextAuthorityNumber(state, 'people');
+  const authorityId = `people-${number}`;
+  const owner = { kind: 'authority', id: authorityId } as const;
+  const { keyId, publicKey, draft } = await generateKey(ports, settings.issuingKey, owner, 'authority', meta);
+  const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
+  const request = await writeCertificateRequest(
+    {
+      subject: nameOfAuthority(nameBelow(root.certificate, `Issuing ${number}`)),
+      publicKey,
+      extensions: subordinateExtensions('people'),
+    },
+    schemeForKey(key),
+    (scheme, tbs) => ports.keys.sign({ keyId, scheme, tbs }),
+  );
+  const facts = { authorityId, keyId, request: toBase64Url(request) };
+  const requested = { type: 'AuthorityRequested', ...facts, at: meta.atMs } as const;
+  const drafts = [draftOf(issuingDecider, ISSUING_STREAM, requested, meta, 0), draft(1)];
+  await appendSurely(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
+  return facts;
+}
+
+export type InstallResult =
+  | { readonly kind: 'done'; readonly authorityId: string }
+  /** `why`: for the operator. */
+  | { readonly kind: 'refused'; readonly why: string };
+
+/** `certificates`: what the other authority gave, in any order. From now on the new one issues people's certificates. */
+export async function installAuthority(
+  ports: CaPorts,
+  settings: CaSettings,
+  certificates: readonly X509Certificate[],
+  meta: CommandMeta,
+): Promise<InstallResult> {
+  const { state, version } = await readIssuing(ports);
+  const found = answerTo(state.requests, certificates);
+  if (!found) {
+    const why = 'None of these certificates answers a request of this gateway: their keys are others.';
+    return { kind: 'refused', why };
+  }
+  const { own, waiting } = found;
+  const above = chainAbove(own, certificates);
+  const breaches = breachesOfOtherIssuer(own, above[0] ?? null, meta.atMs);
+  if (breaches.length > 0)
+    return { kind: 'refused', why: `The certificate cannot be used: ${breaches.join('; ')}.` };
+  if (!above.at(-1)?.isSelfIssued) {
+    const name = nameText((above.at(-1) ?? own).issuer);
+    return { kind: 'refused', why: `The certificate of its issuer is missing: ${name}. Add it to the file.` };
+  }
+  const { authorityId, keyId } = waiting;
+  const purpose = 'people' as const;
+  const facts = {
+    authorityId,
+    purpose,
+    keyId,
+    der: toBase64Url(own.der),
+    sha256: own.sha256,
+    subject: nameText(own.subject),
+    notAfter: own.notAfterMs,
+    crlUrl: listAddress(settings.crlUrl, authorityId),
+  };
+  const at = meta.atMs;
+  const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at } as const;
+  const created = { type: 'AuthorityCreated', ...facts, at } as const;
+  const drafts = [
+    draftOf(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
+    draftOf(authorityDecider, authorityStream(authorityId), created, meta, 1),
+  ];
+  await addImportDrafts(ports.ledger, drafts, { own, above, keyId }, meta);
+  await appendSurely(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
+  return { kind: 'done', authorityId };
+}
+
+interface Answer {
+  readonly own: X509Certificate;
+  readonly waiting: AuthorityRequest;
+}
+
+function answerTo(
+  requests: readonly AuthorityRequest[],
+  certificates: readonly X509Certificate[],
+): Answer | null {
+  for (const waiting of requests) {
+    const own = certificates.find((certificate) => isAnswerTo(waiting.request, certificate));
+    if (own) return { own, waiting };
+  }
+  return null;
+}

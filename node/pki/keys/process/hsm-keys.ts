@@ -1,0 +1,254 @@
+/**
+ * Keys that live in a hardware security module (HSM): done here where this gateway reaches the key, else by another gateway that
+ * does.
+ *
+ * `unavailable` while nobody can do it: what needs the key waits. No other key ever takes its place. A ciphertext changes neither
+ * the way that an operation takes nor its outcome: a wrong one gives random octets (see `unwrapRsa`).
+ */
+import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import type { Residence } from '#domain/pki/keys/key-record.ts';
+import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
+import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
+import type { HsmPort } from '#node/pki/hsm/port.ts';
+import type { ForGatewaysPort, ResidentAnswer, ResidentOperation } from '#node/pki/keys/forwarding-port.ts';
+import { type AskGateways, answerMs } from '#node/pki/keys/forwarding-port.ts';
+import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
+import type { HandleProof, KeyAlgorithm, MadeInHsm, ResidentUse } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+
+// Operations with keys in hardware security modules that this gateway does not reach, by way of its `peer` process.
+
+const MORE_MS = 1000; // `peer` itself may be away.
+
+export function askGateways(layout: Pick<Layout, 'clusterFile' | 'othersSocket'>): {
+  readonly ask: ResidentParts['ask'];
+  close(): void;
+} {
+  const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
+  return {
+    async ask(gateways, operation) {
+      if (!existsSync(layout.clusterFile))
+        throw new KeysError('unavailable', 'no HSM is set up on this gateway, and there is no other gateway');
+      const { promise: late, reject } = Promise.withResolvers<never>();
+      const message = 'no other gateway did it in time with its HSM';
+      const timer = setTimeout(
+        () => reject(new KeysError('unavailable', message)),
+        answerMs(operation) + MORE_MS,
+      );
+      const asked = { gateways, operation } satisfies AskGateways;
+      try {
+        return await Promise.race([ipc.call<ResidentAnswer>('residentKey', asked), late]);
+      } catch (error) {
+        const { code, message } = error as Error & { readonly code?: string };
+        if (code === 'malformed' || code === 'wrong-key-type') throw error;
+        throw new KeysError('unavailable', message);
+      } finally {
+        clearTimeout(timer);
+      }
+    },
+    close: () => ipc.close(),
+  };
+}
+
+export interface ResidentKey {
+  readonly form: 'resident';
+  readonly keyId: string;
+  readonly publicKey: KeyObject;
+  readonly residence: Residence;
+}
+
+export type UseOfKey = Exclude<ResidentOperation, { do: 'generate' }>;
+type Hsm = Pick<
+  HsmPort,
+  'wrappingKey' | 'generate' | 'findKey' | 'sign' | 'unwrapRsa' | 'deriveSharedSecret'
+>;
+
+export interface ResidentParts {
+  /** This gateway, as key records name it. */
+  readonly node: string;
+  /** Null: this gateway has none. */
+  readonly hsm: Hsm | null;
+  /** One of these gateways does it; null: any other. Rejects as KeysPort does. */
+  ask(gateways: readonly string[] | null, operation: ResidentOperation): Promise<ResidentAnswer>;
+}
+
+/** By the type of the key. Modules are told to let every key sign, also one that opens mail. */
+const PROOFS: Readonly<Record<string, SignatureScheme>> = {
+  rsa: { scheme: 'rsa-pkcs1', hash: 'sha256' },
+  ec: { scheme: 'ecdsa', hash: 'sha256' },
+  ed25519: { scheme: 'ed25519' },
+};
+const CHALLENGE_BYTES = 32;
+
+export class ResidentKeys {
+  readonly #parts: ResidentParts;
+  readonly #forwarded = { operations: 0, failed: 0 };
+  readonly #asked = new Map<string, { operations: number; failed: number }>();
+
+  constructor(parts: ResidentParts) {
+    this.#parts = parts;
+  }
+
+  /** In this gateway's module; without one in that of another gateway. */
+  async generate(keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
+    if (this.#parts.hsm) return this.#generateHere(this.#parts.hsm, keyId, algorithm);
+    return (await this.#forward(null, { do: 'generate', keyId, algorithm })) as MadeInHsm;
+  }
+
+  async use(key: ResidentKey, operation: UseOfKey): Promise<Uint8Array> {
+    const { keyId, residence } = key;
+    const { node, hsm } = this.#parts;
+    const uri = residence[node];
+    const others = Object.keys(residence).filter((gateway) => gateway !== node);
+    if (uri !== undefined && hsm) {
+      try {
+        return checked(key, operation, await useHere(hsm, uri, operation));
+      } catch (error) {
+        // A handle proves that the module signs. Another one may have a mechanism that this one lacks.
+        const { code } = error as KeysError;
+        if ((code !== 'unavailable' && code !== 'wrong-key-type') || others.length === 0) throw error;
+      }
+    }
+    try {
+      if (others.length === 0) throw new KeysError('unavailable', unreached(keyId, hsm));
+      return checked(key, operation, (await this.#forward(others, operation)) as Uint8Array);
+    } catch (error) {
+      if ((error as KeysError).code !== 'unavailable' || uri !== undefined || !hsm) throw error;
+      // Its token may have come here. Another key of that name would open every mail to random octets, so it is proved first.
+      const found = await proveIn(hsm, key).catch(() => null);
+      if (!found || found.kind === 'lacking') throw error;
+      return checked(key, operation, await useHere(hsm, `pkcs11:id=${keyId};type=private`, operation));
+    }
+  }
+
+  /** As `KeysPort.proveHandle`. */
+  async prove(key: ResidentKey): Promise<HandleProof> {
+    const { node, hsm } = this.#parts;
+    if (!hsm) return { kind: 'lacking' };
+    const found = await proveIn(hsm, key);
+    if (found.kind !== 'lacking' || key.residence[node] === undefined) return found;
+    // A module whose store is away may seem empty, as SoftHSM does. Then it has no wrapping key either, and can make none.
+    await hsm.wrappingKey({}).catch(refuseAsKeys);
+    return proveIn(hsm, key);
+  }
+
+  /** What other gateways ask of this one. `residenceOf`: by the log, `no-such-key` for a key that is in no module. */
+  forGateways(residenceOf: (keyId: string) => Promise<Residence>): ForGatewaysPort {
+    return {
+      operateFor: async ({ gateway, operation }) => {
+        const counted = this.#asked.get(gateway) ?? { operations: 0, failed: 0 };
+        this.#asked.set(gateway, counted);
+        counted.operations += 1;
+        try {
+          return await this.#operateFor(operation, residenceOf);
+        } catch (error) {
+          counted.failed += 1;
+          throw error;
+        }
+      },
+    };
+  }
+
+  useSoFar(): ResidentUse {
+    const asked = [...this.#asked].map(([gateway, counts]) => ({ gateway, ...counts }));
+    return { forwarded: { ...this.#forwarded }, asked };
+  }
+
+  async #operateFor(
+    operation: ResidentOperation,
+    residenceOf: (keyId: string) => Promise<Residence>,
+  ): Promise<ResidentAnswer> {
+    const { node, hsm } = this.#parts;
+    if (!hsm) throw new KeysError('no-such-key', `${node} has no HSM`);
+    if (operation.do === 'generate') return this.#generateHere(hsm, operation.keyId, operation.algorithm);
+    const uri = (await residenceOf(operation.keyId))[node];
+    if (uri === undefined) throw new KeysError('no-such-key', `the HSM of ${node} does not have this key`);
+    return useHere(hsm, uri, operation);
+  }
+
+  async #generateHere(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
+    const { publicKey, uri } = await hsm.generate({ id: keyId, algorithm }).catch(refuseAsKeys);
+    return { keyId, publicKey, gateway: this.#parts.node, uri };
+  }
+
+  async #forward(gateways: readonly string[] | null, operation: ResidentOperation): Promise<ResidentAnswer> {
+    this.#forwarded.operations += 1;
+    try {
+      return await this.#parts.ask(gateways, operation);
+    } catch (error) {
+      this.#forwarded.failed += 1;
+      throw error;
+    }
+  }
+}
+
+export function residentKey(keyId: string, publicKey: Uint8Array, residence: Residence): ResidentKey {
+  const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
+  return { form: 'resident', keyId, publicKey: key, residence };
+}
+
+const unreached = (keyId: string, hsm: Hsm | null): string =>
+  hsm
+    ? `key ${keyId} was made in an HSM, and ${IN_NO_TOKEN}`
+    : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
+
+/** What is signed is neither a mail nor a certificate, and the signature goes nowhere. */
+async function proveIn(hsm: Hsm, { keyId, publicKey }: ResidentKey): Promise<HandleProof> {
+  const uri = await hsm.findKey({ id: keyId }).catch(refuseAsKeys);
+  if (uri === null) return { kind: 'lacking' };
+  const scheme = PROOFS[publicKey.asymmetricKeyType ?? ''];
+  if (!scheme) return { kind: 'unproved' };
+  const tbs = Buffer.concat([Buffer.from('Sealgate looks for a key\0'), randomBytes(CHALLENGE_BYTES)]);
+  try {
+    const signature = await useHere(hsm, uri, { do: 'sign', keyId, scheme, tbs });
+    return verifySignature({ scheme }, publicKey, tbs, signature)
+      ? { kind: 'proved', uri }
+      : { kind: 'lacking' };
+  } catch (error) {
+    if ((error as KeysError).code === 'wrong-key-type') return { kind: 'unproved' };
+    throw error;
+  }
+}
+
+/** A module may have another key under this name, as after a restored backup: nobody could verify what it signs. */
+function checked({ keyId, publicKey }: ResidentKey, operation: UseOfKey, answer: Uint8Array): Uint8Array {
+  if (operation.do !== 'sign' || verifySignature(operation, publicKey, operation.tbs, answer)) return answer;
+  throw new KeysError('unavailable', `the HSM signs with another key than ${keyId}`);
+}
+
+async function useHere(hsm: Hsm, uri: string, operation: UseOfKey): Promise<Uint8Array> {
+  switch (operation.do) {
+    case 'sign':
+      return hsm.sign({ uri, scheme: operation.scheme, tbs: operation.tbs }).catch(refuseAsKeys);
+    case 'unwrapRsa': {
+      const { do: _, keyId: __, ...request } = operation;
+      const random = randomBytes(operation.lengthBytes);
+      return hsm.unwrapRsa({ uri, ...request }).catch((error: Error & { code?: string }) => {
+        // What a module says against a ciphertext must not be heard outside.
+        if (error.code === 'malformed') return random;
+        return refuseAsKeys(error);
+      });
+    }
+    case 'deriveSharedSecret':
+      return hsm.deriveSharedSecret({ uri, peerPublicKey: operation.peerPublicKey }).catch(refuseAsKeys);
+  }
+}
+
+/**
+ * A module that lacks a key which the log says it has is the wrong one, or was emptied: as if it were away, until somebody puts in the
+ * right one.
+ */
+function refuseAsKeys({ code, message }: Error & { readonly code?: string }): never {
+  switch (code) {
+    case 'malformed':
+    case 'wrong-key-type':
+      throw new KeysError(code, message);
+    case 'not-supported':
+      throw new KeysError('wrong-key-type', message);
+    default:
+      throw new KeysError('unavailable', `the HSM cannot be used: ${message}`);
+  }
+}

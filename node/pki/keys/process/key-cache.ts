@@ -1,0 +1,210 @@
+/**
+ * Opened private keys: reads a key's first event, opens the sealed secret in it, and keeps the most used ones open.
+ *
+ * The secret is looked up when it is first needed, so a start costs nothing however many keys there are. A key stays
+ * open for OPEN_MS_MAX at most: an erased subject's keys are gone by then from a process that goes on running.
+ */
+
+import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
+import type { PrivateKey } from 'openpgp';
+import { z } from 'zod';
+import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
+import { keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
+import { secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
+import { ModuleUnavailableError } from '#node/platform/runtime/lazy.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { type ResidentKey, residentKey } from './hsm-keys.ts';
+import { readOpenPgpSecret } from './lazy-openpgp.ts';
+import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
+import type { VaultKeys } from './vault-keys.ts';
+
+const OPEN_KEYS_MAX = 5_000; // About 10 KB each in OpenSSL: 50 MB at most.
+const OPEN_MS_MAX = 10 * 60_000;
+const RESIDENT_MS_MAX = 5_000; // Soon another gateway may reach it, too.
+/** The event that carries a key's secret is the first of its stream. */
+const SECRET_VERSION = 1;
+
+type KeyForm = Exclude<SecretForm, 'password'>;
+
+export type OpenedKey =
+  | { readonly form: 'pkcs8'; readonly key: KeyObject }
+  | { readonly form: 'openpgp'; readonly key: PrivateKey }
+  | ResidentKey;
+
+const recordedKey = z.object({ keyId: z.string(), secret: recordedSecretSchema });
+
+const recordedPublicKey = z.object({ publicKey: z.base64url() });
+const recordedResidence = z.object({ resident: z.record(z.string(), z.string()).default({}) });
+const recordedGateway = z.object({ gateway: z.string() });
+const recordedHandle = recordedGateway.extend({ uri: z.string() });
+
+interface Sealed {
+  readonly secret: SealedSecret;
+  readonly place: SecretPlace;
+}
+
+export class OpenedKeys {
+  readonly #ledger: Pick<LedgerPort, 'readStream'>;
+  readonly #vaultKeys: VaultKeys;
+  readonly #now: () => number;
+  /** Keys that the log no longer gives, in memory until then. */
+  readonly #lent = new Map<string, { readonly key: OpenedKey; readonly untilMs: number }>();
+  /** Made in a hardware security module a moment ago; the log counts as soon as it has them. */
+  readonly #unrecorded = new Map<string, ResidentKey>();
+  /** In the order of last use. */
+  readonly #open = new LRUCache<string, { key: Promise<OpenedKey>; untilMs: number }>({ max: OPEN_KEYS_MAX });
+
+  constructor(
+    ledger: Pick<LedgerPort, 'readStream'>,
+    vaultKeys: VaultKeys,
+    now: () => number = () => performance.now(),
+  ) {
+    this.#ledger = ledger;
+    this.#vaultKeys = vaultKeys;
+    this.#now = now;
+  }
+
+  /** `no-such-key` when no event carries it, or its subject was erased; `malformed` when it does not open there. */
+  async get(keyId: string): Promise<OpenedKey> {
+    const lent = this.#lent.get(keyId);
+    if (lent && this.#now() < lent.untilMs) return lent.key;
+    this.#lent.delete(keyId);
+    const held = this.#open.get(keyId);
+    if (held && this.#now() < held.untilMs) return held.key;
+    const entry = this.#hold(keyId, this.#openFromLog(keyId));
+    const key = await entry.key;
+    if (key.form === 'resident') entry.untilMs = this.#now() + RESIDENT_MS_MAX;
+    return key;
+  }
+
+  /**
+   * Seals a new secret for the event at `place`, and keeps the key open: it is usable before that event is recorded.
+   * `secret` is zeroed.
+   */
+  async seal(form: KeyForm, secret: Uint8Array, subject: string, place: SecretPlace): Promise<SealedSecret> {
+    const keyId = keyIdOf(place);
+    try {
+      await this.refuseKnown(keyId);
+      const key = await openForm(form, Buffer.from(secret));
+      const sealed = await this.#vaultKeys.seal(subject, place, form, secret);
+      this.#hold(keyId, Promise.resolve(key));
+      return sealed;
+    } finally {
+      secret.fill(0);
+    }
+  }
+
+  /** `malformed` for a key that is in the log already. */
+  async refuseKnown(keyId: string): Promise<void> {
+    const recorded = await this.#ledger.readStream(keyStream(keyId));
+    if (recorded.length > 0) throw new KeysError('malformed', `key ${keyId} is in the log already`);
+  }
+
+  /** One that was just made in a hardware security module: usable before its event is recorded. */
+  holdResident(key: ResidentKey): void {
+    this.#unrecorded.set(key.keyId, key);
+    setTimeout(() => this.#unrecorded.delete(key.keyId), OPEN_MS_MAX).unref();
+  }
+
+  /** By which URIs gateways reach it in hardware security modules; `no-such-key` for one that is in none. */
+  async residenceOf(keyId: string): Promise<Residence> {
+    const residence = await this.#residenceInLog(keyId);
+    if (!residence) throw new KeysError('no-such-key', `key ${keyId} is in no hardware security module`);
+    return residence;
+  }
+
+  lend(keyId: string, key: KeyObject, forMs: number): void {
+    this.#lent.set(keyId, { key: { form: 'pkcs8', key }, untilMs: this.#now() + forMs });
+    setTimeout(() => this.#lent.delete(keyId), forMs).unref();
+  }
+
+  forget(keyId: string): void {
+    this.#open.delete(keyId);
+    this.#lent.delete(keyId);
+  }
+
+  /** SubjectPublicKeyInfo as recorded; `no-such-key` when no event carries it. */
+  async publicKeyOf(keyId: string): Promise<Buffer> {
+    const [first] = await this.#ledger.readStream(keyStream(keyId));
+    const recorded = first && recordedPublicKey.safeParse(parseCanonicalJson(first.payload));
+    if (!recorded?.success) throw new KeysError('no-such-key', `no key ${keyId}`);
+    return Buffer.from(recorded.data.publicKey, 'base64url');
+  }
+
+  #hold(keyId: string, key: Promise<OpenedKey>): { key: Promise<OpenedKey>; untilMs: number } {
+    const entry = { key, untilMs: this.#now() + OPEN_MS_MAX };
+    this.#open.set(keyId, entry);
+    key.catch(() => {
+      if (this.#open.get(keyId) === entry) this.#open.delete(keyId);
+    });
+    return entry;
+  }
+
+  /** Null for a key that is sealed in the log; empty for one that no gateway reaches at present. */
+  async #residenceInLog(keyId: string): Promise<Residence | null> {
+    const [first, ...later] = await this.#ledger.readStream(keyStream(keyId));
+    const made = first && recordedResidence.safeParse(parseCanonicalJson(first.payload));
+    const residence = { ...(made?.success && made.data.resident) };
+    let isResident = Object.keys(residence).length > 0;
+    for (const { kind, payload } of later) {
+      if (kind === 'KeyErased') throw new KeysError('no-such-key', `key ${keyId} was erased`);
+      if (kind === 'KeyHandleAdded') {
+        const { gateway, uri } = recordedHandle.parse(parseCanonicalJson(payload));
+        residence[gateway] = uri;
+        isResident = true;
+      } else if (kind === 'KeyHandleWithdrawn')
+        delete residence[recordedGateway.parse(parseCanonicalJson(payload)).gateway];
+    }
+    return isResident ? residence : null;
+  }
+
+  async #openFromLog(keyId: string): Promise<OpenedKey> {
+    const residence = await this.#residenceInLog(keyId);
+    if (residence) return residentKey(keyId, await this.publicKeyOf(keyId), residence);
+    const unrecorded = this.#unrecorded.get(keyId);
+    if (unrecorded) return unrecorded;
+    const { secret, place } = await this.#sealedInLog(keyId);
+    const opened = await this.#vaultKeys.open(secret, place);
+    return openForm(opened.form, opened.secret);
+  }
+
+  async #sealedInLog(keyId: string): Promise<Sealed> {
+    const stream = keyStream(keyId);
+    const [first] = await this.#ledger.readStream(stream);
+    if (!first) throw new KeysError('no-such-key', `no key ${keyId}`);
+    const payload = recordedKey.safeParse(parseCanonicalJson(first.payload));
+    if (!payload.success || payload.data.keyId !== keyId || first.version !== SECRET_VERSION) {
+      throw new KeysError('malformed', `the first event of ${stream} carries no secret of this key`);
+    }
+    return {
+      secret: secretOfRecord(payload.data.secret),
+      place: { stream, version: first.version, kind: first.kind },
+    };
+  }
+}
+
+/** The key that an event at this place makes. */
+export function keyIdOf(place: SecretPlace): string {
+  const keyId = place.stream.slice(keyStream('').length);
+  if (place.stream !== keyStream(keyId) || keyId === '' || place.version !== SECRET_VERSION) {
+    throw new KeysError('malformed', 'a secret belongs into the first event of a key stream');
+  }
+  return keyId;
+}
+
+/** Zeroes `secret`. */
+async function openForm(form: SecretForm, secret: Buffer): Promise<OpenedKey> {
+  try {
+    if (form === 'password') throw new Error('a password');
+    if (form === 'openpgp') return { form, key: await readOpenPgpSecret(Uint8Array.from(secret)) };
+    return { form, key: createPrivateKey({ key: secret, format: 'der', type: 'pkcs8' }) };
+  } catch (error) {
+    if (error instanceof ModuleUnavailableError) throw error;
+    throw new KeysError('malformed', `not a private key: ${(error as Error).message}`);
+  } finally {
+    secret.fill(0);
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * Makes and checks X.509-style private keys (PKCS#8): RSA, EC, Ed25519, X25519, ML-KEM, ML-DSA.
+ */
+import {
+  createPrivateKey,
+  createPublicKey,
+  decapsulate,
+  diffieHellman,
+  encapsulate,
+  generateKeyPair,
+  type KeyObject,
+  sign,
+  verify,
+} from 'node:crypto';
+import { promisify } from 'node:util';
+import { passwordForms } from '#node/formats/crypto/pkcs12/password-encodings.ts';
+import { Pkcs12Error } from '#node/formats/crypto/pkcs12/pkcs12-error.ts';
+import { readPkcs12 } from '#node/formats/crypto/pkcs12/read-pkcs12.ts';
+import { writePkcs12 } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { KeyAlgorithm, Pkcs12Listing } from '#node/pki/keys/port.ts';
+
+const RSA_BITS_MIN = 1024; // Below it refused, for reading too.
+const RSA_BITS_MAX = 8192; // A larger private key would hold up every other signature of this process.
+const CURVES = [
+  'prime256v1',
+  'secp384r1',
+  'secp521r1',
+  'brainpoolP256r1',
+  'brainpoolP384r1',
+  'brainpoolP512r1',
+];
+
+const makePair = promisify(generateKeyPair) as unknown as (
+  type: string,
+  options: object,
+) => Promise<{ privateKey: KeyObject; publicKey: KeyObject }>;
+
+/** PKCS#8 DER (zero it after use) and SubjectPublicKeyInfo DER. RSA keys are made in libuv's pool. */
+export async function makeKey(algorithm: KeyAlgorithm): Promise<{ pkcs8: Buffer; publicKey: Buffer }> {
+  const { privateKey } = await pairFor(algorithm);
+  return { pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }), publicKey: publicPart(privateKey) };
+}
+
+function pairFor(algorithm: KeyAlgorithm): Promise<{ privateKey: KeyObject }> {
+  if (algorithm.type === 'rsa')
+    return makePair('rsa', { modulusLength: algorithm.bits, publicExponent: 65537 });
+  return makePair(algorithm.type, algorithm.type === 'ec' ? { namedCurve: algorithm.curve } : {});
+}
+
+/** SubjectPublicKeyInfo, DER. */
+function publicPart(privateKey: KeyObject): Buffer {
+  return createPublicKey(privateKey).export({ format: 'der', type: 'spki' });
+}
+
+/**
+ * Reads an imported key, DER or PEM: `malformed` unless it is a key we can use whose two halves belong together,
+ * `wrong-password` for a PEM that another password protects.
+ */
+export function checkedPrivateKey(octets: Uint8Array, password = ''): { pkcs8: Buffer; publicKey: Buffer } {
+  const key =
+    octets[0] === SEQUENCE ? keyOfDer(Buffer.from(octets)) : keyOfPem(Buffer.from(octets), password);
+  const unusable = whyUnusable(key);
+  if (unusable) throw new KeysError('malformed', unusable);
+  return { pkcs8: key.export({ format: 'der', type: 'pkcs8' }), publicKey: publicPart(key) };
+}
+
+const SEQUENCE = 0x30; // The first octet of every key in DER.
+
+/** PKCS#8, and what OpenSSL wrote before it. */
+function keyOfDer(key: Buffer): KeyObject {
+  for (const type of ['pkcs8', 'pkcs1', 'sec1'] as const) {
+    try {
+      return createPrivateKey({ key, format: 'der', type });
+    } catch {
+      // The next form.
+    }
+  }
+  throw new KeysError('malformed', 'not a private key in PKCS#8');
+}
+
+function keyOfPem(key: Buffer, password: string): KeyObject {
+  const isLocked = /-----BEGIN ENCRYPTED |^DEK-Info:/m.test(key.toString('latin1'));
+  for (const { octets } of isLocked ? passwordForms(password) : [{ octets: Buffer.alloc(0) }]) {
+    try {
+      return createPrivateKey({ key, format: 'pem', passphrase: octets });
+    } catch {
+      // The next form.
+    }
+  }
+  throw isLocked
+    ? new KeysError('wrong-password', 'the private key does not open under this password')
+    : new KeysError('malformed', 'not a private key that can be read');
+}
+
+function whyUnusable(key: KeyObject): string | null {
+  const details = key.asymmetricKeyDetails ?? {};
+  switch (key.asymmetricKeyType) {
+    case 'rsa':
+    case 'rsa-pss': {
+      const bits = details.modulusLength ?? 0;
+      if (bits < RSA_BITS_MIN || bits > RSA_BITS_MAX) return `RSA with ${bits} bits is not supported`;
+      return signsForItself(key, 'sha256');
+    }
+    case 'ec':
+      if (!CURVES.includes(details.namedCurve ?? '')) return `curve ${details.namedCurve} is not supported`;
+      return signsForItself(key, 'sha256');
+    case 'ed25519':
+    case 'ml-dsa-44':
+    case 'ml-dsa-65':
+    case 'ml-dsa-87':
+      return signsForItself(key, null);
+    case 'ml-kem-512':
+    case 'ml-kem-768':
+    case 'ml-kem-1024':
+      return opensForItself(key);
+    case 'x25519':
+      diffieHellman({ privateKey: key, publicKey: createPublicKey(key) });
+      return null;
+    default:
+      return `${key.asymmetricKeyType} keys are not supported`;
+  }
+}
+
+function opensForItself(key: KeyObject): string | null {
+  const { sharedKey, ciphertext } = encapsulate(createPublicKey(key));
+  return decapsulate(key, ciphertext).equals(sharedKey) ? null : 'its parts do not belong together';
+}
+
+/** A faulty key must be found before a wrong signature of it gives away the secret (RSA with CRT). */
+function signsForItself(key: KeyObject, hash: string | null): string | null {
+  const probe = Buffer.from('sealgate import check');
+  try {
+    return verify(hash, probe, createPublicKey(key), sign(hash, probe, key))
+      ? null
+      : 'its parts do not belong together';
+  } catch {
+    return 'its parts do not belong together';
+  }
+}
+
+// Private keys in PKCS#12 files: what a file that comes in holds, one out of it, some into a file that goes out.
+
+interface KeyFromPkcs12 {
+  readonly pkcs8: Buffer;
+  readonly publicKey: Buffer;
+  /** That of the key first, then all others of the file. */
+  readonly certificates: Uint8Array[];
+  /** How many keys the file holds. */
+  readonly keyCount: number;
+}
+
+/** What a file holds, without its secrets. Errors: `wrong-password`, `malformed`. */
+export function listPkcs12(p12: Uint8Array, password: string): Pkcs12Listing {
+  const { keys, certificates } = contentOf(p12, password);
+  const listed = keys.map(({ pkcs8, friendlyName, certificate }) => {
+    try {
+      return { friendlyName, certificate, publicKey: checkedPrivateKey(pkcs8).publicKey, problem: null };
+    } catch (error) {
+      if (!(error instanceof KeysError)) throw error;
+      return { friendlyName, certificate, publicKey: null, problem: error.message };
+    } finally {
+      pkcs8.fill(0);
+    }
+  });
+  return { keys: listed, certificates };
+}
+
+/** The key number `index` of a file. Errors: `wrong-password`, `malformed`. */
+export function keyFromPkcs12(p12: Uint8Array, password: string, index: number): KeyFromPkcs12 {
+  const { keys, certificates } = contentOf(p12, password);
+  const found = keys[index];
+  try {
+    if (!found) throw new KeysError('malformed', `the file holds ${keys.length} keys`);
+    const own = found.certificate === null ? [] : [found.certificate];
+    return {
+      ...checkedPrivateKey(found.pkcs8),
+      certificates: [...own, ...certificates.filter((certificate) => certificate !== found.certificate)],
+      keyCount: keys.length,
+    };
+  } finally {
+    for (const { pkcs8 } of keys) pkcs8.fill(0);
+  }
+}
+
+function contentOf(p12: Uint8Array, password: string): ReturnType<typeof readPkcs12> {
+  try {
+    return readPkcs12(p12, password);
+  } catch (error) {
+    if (!(error instanceof Pkcs12Error)) throw error;
+    throw new KeysError(error.code === 'wrong-password' ? 'wrong-password' : 'malformed', error.message);
+  }
+}
+
+export function keysToPkcs12(request: {
+  readonly keys: readonly {
+    readonly key: KeyObject;
+    readonly certificates: readonly Uint8Array[];
+    readonly friendlyName: string;
+  }[];
+  readonly authorities: readonly Uint8Array[];
+  readonly password: string;
+}): Buffer {
+  const keys = request.keys.map(({ key, ...entry }) => {
+    return { ...entry, pkcs8: key.export({ format: 'der', type: 'pkcs8' }) };
+  });
+  const file = writePkcs12({ ...request, keys });
+  for (const { pkcs8 } of keys) pkcs8.fill(0);
+  return file;
+}

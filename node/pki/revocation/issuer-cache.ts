@@ -1,0 +1,90 @@
+/**
+ * Certificates of issuers from where a certificate says they are (RFC 5280 §4.2.2.1, caIssuers): one in DER or PEM, or
+ * several in a P7C. They are material for a path and never more: whoever sent the certificate chose the address.
+ */
+
+import { LRUCache } from 'lru-cache';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import type { FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
+import { retryTime } from '#node/platform/fetch/retry-after.ts';
+import { within } from '#node/platform/fetch/within.ts';
+import { dersIn } from './der-or-pem.ts';
+import { ISSUER_UNAVAILABLE } from './port.ts';
+
+const WAIT_MS = 5_000; // A later response is cached for the next question.
+const FETCH_MS = 60_000;
+const BYTES_MAX = 256 * 1024; // A P7C of a bridge with all its cross-certificates.
+const KEPT_MS = DAY_MS; // Authorities are not renewed by the hour.
+const ADDRESSES_MAX = 3;
+const ISSUERS_MAX = 20;
+const REMEMBERED_MAX = 500; // Authorities of all partners; some KB each.
+
+/** A string: why the server could not be asked. */
+type Issuers = readonly X509Certificate[] | string;
+
+interface Fetched {
+  readonly untilMs: number;
+  readonly issuers: Promise<Issuers>;
+}
+
+/** What stands at the first address that gives something. Rejects with ISSUER_UNAVAILABLE if a later attempt may succeed. */
+export type FetchIssuers = (certificate: Uint8Array) => Promise<readonly Uint8Array[]>;
+
+export function fetchedIssuers(
+  fetch: Pick<FetchPort, 'get'>,
+  nowMs: () => number,
+  waitMs = WAIT_MS,
+): FetchIssuers {
+  const byUrl = new LRUCache<string, Fetched>({ max: REMEMBERED_MAX });
+
+  async function fetchFrom(url: string): Promise<Issuers> {
+    const end = await fetch.get({ url, timeoutMs: FETCH_MS, bytesMax: BYTES_MAX });
+    const found = end.kind === 'ok' ? authoritiesIn(end.bytes) : [];
+    if (found.length > 0) {
+      byUrl.set(url, { untilMs: nowMs() + KEPT_MS, issuers: Promise.resolve(found) });
+      return found;
+    }
+    const failure = end.kind !== 'ok' && isTemporary(url, end) ? end : null;
+    const result = failure ? `${url}: ${failure.detail}` : found;
+    byUrl.set(url, { untilMs: retryTime(nowMs(), failure?.retryAtMs), issuers: Promise.resolve(result) });
+    return result;
+  }
+
+  function issuersAt(url: string): Promise<Issuers> {
+    const known = byUrl.get(url);
+    if (known && known.untilMs > nowMs()) return known.issuers;
+    const issuers = within(waitMs, fetchFrom(url)).then(
+      (found) => found ?? `${url}: no answer within ${waitMs} ms`,
+    );
+    byUrl.set(url, { untilMs: nowMs() + KEPT_MS, issuers });
+    return issuers;
+  }
+
+  return async (der) => {
+    const { issuerUrls } = readCertificate(der).extensions;
+    const problems: string[] = [];
+    for (const url of issuerUrls.slice(0, ADDRESSES_MAX)) {
+      const issuers = await issuersAt(url);
+      if (typeof issuers === 'string') problems.push(issuers);
+      else if (issuers.length > 0) return issuers.map((one) => one.der);
+    }
+    if (problems.length > 0)
+      throw Object.assign(new Error(problems.join('; ')), { code: ISSUER_UNAVAILABLE });
+    return [];
+  };
+}
+
+/** Not a missing file, or an intranet address as company CAs often name them. */
+function isTemporary(url: string, { kind, isNoName, status }: FetchFailure): boolean {
+  if (status !== undefined) return status >= 500 || [202, 403, 405, 406, 408, 429].includes(status);
+  return kind === 'timeout' || (kind === 'failed' && !isNoName && /^https?:/i.test(url));
+}
+
+function authoritiesIn(bytes: Uint8Array): X509Certificate[] {
+  const found = tryParse(() => readableCertificates(dersIn(bytes)));
+  return found instanceof X509Error ? [] : found.filter(isCa).slice(0, ISSUERS_MAX);
+}

@@ -1,0 +1,64 @@
+/**
+ * Revocation lists in a folder of this machine: of authorities that no address leads to, put there by an administrator or
+ * a program of his. Each file is one list, in DER or PEM; what is none is told in the log, once.
+ */
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
+import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { dersIn } from './der-or-pem.ts';
+
+const POLL_MS = 10_000; // A list that was replaced counts after so long.
+
+interface ListFile {
+  /** Time and size: another one, another list. */
+  readonly state: string;
+  readonly crl: Crl | null;
+}
+
+export interface LocalLists {
+  /** Of this authority, by its name; and those that speak about several. */
+  of(issuerKey: string): readonly Crl[];
+}
+
+/** `folder`: null when none is set. */
+export function localLists(folder: string | null, log: Log, nowMs: () => number): LocalLists {
+  let files = new Map<string, ListFile>();
+  let lookedAtMs = Number.NEGATIVE_INFINITY;
+
+  function look(from: string): void {
+    if (nowMs() - lookedAtMs < POLL_MS) return;
+    lookedAtMs = nowMs();
+    try {
+      const found = readdirSync(from, { withFileTypes: true }).filter((entry) => !entry.isDirectory());
+      files = new Map(found.map(({ name }) => [name, readFile(join(from, name), files.get(name), log)]));
+    } catch (error) {
+      log.warn({ folder: from, error: (error as Error).message }, 'folder of revocation lists not read');
+    }
+  }
+
+  return {
+    of(issuerKey) {
+      if (folder === null) return [];
+      look(folder);
+      return [...files.values()].flatMap(({ crl }) =>
+        crl && (crl.issuer.key === issuerKey || crl.scope.indirect) ? [crl] : [],
+      );
+    },
+  };
+}
+
+function readFile(path: string, before: ListFile | undefined, log: Log): ListFile {
+  const { mtimeMs, size } = statSync(path);
+  const state = `${mtimeMs} ${size}`;
+  if (before?.state === state) return before;
+  try {
+    const octets = readFileSync(path);
+    return { state, crl: readCrl(dersIn(octets)[0] ?? octets) };
+  } catch (error) {
+    if (!(error instanceof X509Error)) throw error;
+    log.warn({ path, problem: error.message }, 'not a revocation list');
+    return { state, crl: before?.crl ?? null }; // Perhaps half written: the one before serves.
+  }
+}

@@ -1,0 +1,93 @@
+/** Where keys of partners are looked for. */
+
+import {
+  ALARM_CHANNELS_STREAM,
+  type AlarmChannels,
+  alarmChannelsDecider,
+} from '#domain/admin/operators/alert-channels.ts';
+import { DOOR_STREAM, type Door, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
+import {
+  TIME_STAMP_STREAM,
+  type TimeStampServers,
+  timeStampDecider,
+} from '#domain/pki/certificates/time-stamp-servers.ts';
+import { KEY_SEARCH_STREAM, type KeySearch, keySearchDecider } from '#domain/pki/partners/key-search.ts';
+import {
+  DIRECTORIES_STREAM,
+  type Directory,
+  directoriesDecider,
+  directoryNamed,
+} from '#domain/users/directories.ts';
+import { StreamProjection } from './folds.ts';
+
+export class KeySearchProjection extends StreamProjection<KeySearch> {
+  constructor() {
+    super(KEY_SEARCH_STREAM, keySearchDecider);
+  }
+
+  get search(): KeySearch {
+    return this.state;
+  }
+}
+
+/** The authorities that stamp our signatures with the time. */
+export class TimeStampsProjection extends StreamProjection<TimeStampServers> {
+  constructor() {
+    super(TIME_STAMP_STREAM, timeStampDecider);
+  }
+
+  get servers(): TimeStampServers['servers'] {
+    return this.state.servers;
+  }
+
+  /** Grows with every change. */
+  get version(): number {
+    return this.state.version;
+  }
+}
+
+/** The channels of alarms. A read model, because they are needed most while the log does not answer. */
+export class AlarmChannelsProjection extends StreamProjection<AlarmChannels> {
+  constructor() {
+    super(ALARM_CHANNELS_STREAM, alarmChannelsDecider);
+  }
+
+  all(): AlarmChannels {
+    return this.state;
+  }
+}
+
+/** Directories of the company that the gateway reads by itself, and how each of them is. */
+export class DirectoriesProjection extends StreamProjection<ReadonlyMap<string, Directory>> {
+  constructor() {
+    super(DIRECTORIES_STREAM, directoriesDecider);
+  }
+
+  named(name: string): Directory | null {
+    return directoryNamed(this.state, name);
+  }
+
+  all(): Directory[] {
+    return [...this.state.values()];
+  }
+}
+
+/** Who may connect and what they may say: connection rules, and limits for all connections. */
+export class DoorProjection extends StreamProjection<Door> {
+  constructor() {
+    super(DOOR_STREAM, doorDecider);
+  }
+
+  get rules(): Door['rules'] {
+    return this.state.rules;
+  }
+
+  get limits(): Door['limits'] {
+    return this.state.limits;
+  }
+
+  /** Grows with every change of the rules. */
+  get version(): number {
+    return this.state.version;
+  }
+}

@@ -1,0 +1,82 @@
+/** A message for several of our people: each is told what they would be told alone, from the entries that concern them. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { wholeOf } from '#node/formats/crypto/cms/content.ts';
+import { envelop } from '#node/formats/crypto/cms/envelope.ts';
+import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import type { SeenRecipients } from '#node/formats/crypto/cms/recipient-cache.ts';
+import type { EnvelopeRecipient } from '#node/formats/crypto/cms/recipient-info.ts';
+import { contentOf, MAIL } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { People, type Person } from '../../../../../support/node/formats/crypto/cms/people.ts';
+
+const people = new People();
+const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => people.person(kind));
+const stranger = people.person('p-384');
+
+function enveloped(namedBy: EnvelopeRecipient['namedBy']): Buffer {
+  const recipients = named.map(
+    ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy }) as const,
+  );
+  return wholeOf(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+}
+
+const opened = (cms: Buffer, { decryption }: Person, seen: SeenRecipients): Promise<OpenReport> =>
+  openEnvelope({
+    cms: () => [cms],
+    keys: [decryption],
+    port: people.port,
+    onContent: () => {},
+    weakCiphers: [],
+    seen,
+  });
+
+describe('a message that was read for another recipient', () => {
+  for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const)
+    it(`opens for those whom it names by ${namedBy}, each by one entry, and for nobody else`, async () => {
+      const [cms, seen]: [Buffer, SeenRecipients] = [enveloped(namedBy), {}];
+      const told: unknown[] = [];
+      for (const one of [...named, stranger])
+        told.push([(await opened(cms, one, seen)).keyId, seen.list?.entriesFor([one.decryption]).length]);
+      assert.deepEqual(told, [...named.map(({ name }) => [name, 1]), [null, 0]]);
+    });
+
+  it('opens when the sender computed the key identifier from the public key', async () => {
+    const [person] = named as [Person];
+    const { spki, publicKey, extensions } = person.certificate;
+    const keyBits = publicKey?.export({ type: 'pkcs1', format: 'der' }) ?? assert.fail();
+    const outcomes: string[] = [];
+    for (const [hash, hashed] of [
+      ['sha1', spki],
+      ['sha1', keyBits],
+      ['sha256', keyBits],
+      ['sha1', 'another key'],
+    ] as const) {
+      const cms = enveloped('subject-key-id');
+      const at = cms.indexOf(extensions.subjectKeyId ?? assert.fail());
+      createHash(hash).update(hashed).digest().copy(cms, at, 0, 20);
+      const seen: SeenRecipients = {};
+      // The second reading uses the list that the first one kept.
+      for (const _ of [1, 2]) outcomes.push((await opened(cms, person, seen)).outcome);
+    }
+    assert.deepEqual(outcomes, [...Array(6).fill('opened'), 'no-key', 'no-key']);
+  });
+
+  it('fails as it would for each alone, where an entry is damaged', async () => {
+    const whole = enveloped('issuer-and-serial');
+    let differing = 0;
+    for (const { certificate } of named) {
+      const cms = Buffer.from(whole);
+      cms[cms.indexOf(certificate.serialOctets) - 2] = 0x04; // No INTEGER.
+      const seen: SeenRecipients = {};
+      const outcomes = new Set<string>();
+      for (const one of [...named, stranger, ...named]) {
+        const report = await opened(cms, one, seen);
+        assert.deepEqual(report, await opened(cms, one, {}));
+        outcomes.add(report.outcome);
+      }
+      if (outcomes.size > 1) differing += 1;
+    }
+    assert.ok(differing > 0, 'somebody stands before a damaged entry');
+  });
+});

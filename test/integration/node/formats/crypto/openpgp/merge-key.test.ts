@@ -1,0 +1,95 @@
+/**
+ * Copies of a partner's key, made and changed by GnuPG, and by somebody else.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
+import { withNewerCopy } from '#node/formats/crypto/openpgp/merge-key.ts';
+import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { describeKey, type OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
+import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
+
+const bob = 'bob@partner.example';
+const ED25519 = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];
+const DAY_MS = 86_400_000;
+
+let gpg: Gnupg;
+let first: Buffer;
+let fingerprint: string;
+before(async () => {
+  gpg = new Gnupg('gpg');
+  first = gpg.makeKey(bob, ED25519);
+  ({ fingerprint } = await describeKey(first, Date.now()));
+  gpg.mustRun(['--quick-set-expire', fingerprint, '10d']);
+  gpg.mustRun(['--quick-set-expire', fingerprint, '10d', '*']);
+  first = exported();
+});
+after(() => gpg.close());
+
+const exported = (): Buffer => gpg.mustRun(['--export', bob]);
+const added = async (copy: Uint8Array, known: Uint8Array = first): Promise<OpenPgpKeyDescription | null> => {
+  const whole = await withNewerCopy(known, copy, Date.now());
+  return whole && describeKey(whole, Date.now());
+};
+
+describe('a newer copy of a known key', () => {
+  it('adds nothing when it is the same, an older one, or written by another program', async () => {
+    assert.equal(await added(first), null);
+    assert.equal(await added(gpg.mustRun(['--export-options', 'export-minimal', '--export', bob])), null);
+  });
+
+  it('prolongs it, and an old copy does not take that back', async () => {
+    gpg.mustRun(['--quick-set-expire', fingerprint, '1y']);
+    gpg.mustRun(['--quick-set-expire', fingerprint, '1y', '*']);
+    const newer = exported();
+    const key = await added(newer);
+    assert.ok((key?.expiresAtMs ?? 0) > Date.now() + 300 * DAY_MS);
+    assert.deepEqual(key?.usages, ['sign', 'encrypt']);
+    assert.equal(await added(first, newer), null);
+  });
+
+  it('brings a subkey', async () => {
+    gpg.mustRun(['--quick-add-key', fingerprint, 'cv25519', 'encr']);
+    const key = await added(exported());
+    assert.equal(key?.keyIds.length, 3);
+  });
+
+  it('does not bind it to a further address', async () => {
+    gpg.mustRun(['--quick-add-uid', fingerprint, 'Bob <director@partner.example>']);
+    assert.deepEqual((await added(exported()))?.addresses, [bob]);
+  });
+
+  it('revokes it', async () => {
+    const certificate = gpg.mustRun(
+      ['--command-fd', '0', '--no-batch', '--gen-revoke', fingerprint],
+      'y\n0\n\ny\n',
+    );
+    gpg.mustRun(['--import'], certificate);
+    assert.equal((await added(exported()))?.status, 'revoked');
+  });
+});
+
+describe('a copy that somebody else has changed', () => {
+  let eve: Buffer;
+  before(() => {
+    eve = gpg.makeKey('eve@evil.example', ED25519);
+  });
+  const joined = (...packets: Uint8Array[]): Buffer => Buffer.concat(packets);
+
+  it('adds nothing: neither a subkey, nor a revocation, nor a later binding', async () => {
+    const ours = keyParts(first);
+    const theirs = keyParts(eve);
+    const foreign = theirs.at(-1)!;
+    assert.equal(await added(joined(first, foreign.packet, ...foreign.signatures)), null);
+    const binding = Buffer.from(ours.at(-1)!.signatures[0]!);
+    binding[binding.length - 1] ^= 1;
+    assert.equal(await added(joined(first, binding)), null);
+    const revocation = packet(TAG.signature, Buffer.from('0420160800060502', 'hex'), Buffer.alloc(60));
+    assert.equal(
+      await added(joined(ours[0]!.packet, revocation, first.subarray(ours[0]!.packet.length))),
+      null,
+    );
+    assert.equal(await added(eve), null);
+  });
+});

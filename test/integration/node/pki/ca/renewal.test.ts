@@ -1,0 +1,81 @@
+/**
+ * What ends is renewed before, also for who does not write; what was withdrawn or still serves is left alone.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { personDecider, personStream } from '#domain/users/person.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { issuerFor, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { renewAuthorities, renewPeople } from '#node/pki/ca/renewal.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  AT,
+  meta,
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+} from '../../../../support/node/pki/ca/scratch-gateway.ts';
+
+const DAY = 86_400_000;
+const models = new ReadModels();
+let gateway: ScratchGateway;
+
+const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+async function catchUp(): Promise<void> {
+  for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+}
+
+before(async () => {
+  gateway = await scratchGateway();
+  await ca().ensure(meta());
+  for (const name of ['reader', 'left']) await ca().enrol({ address: `${name}@example.org`, name }, meta());
+  await ca().enrol({ address: 'new@example.org', name: '' }, meta({ atMs: AT + 600 * DAY }));
+  const stream = personStream('left@example.org');
+  await execute(gateway.ports.ledger, personDecider, stream, { type: 'RemovePerson', at: AT }, meta());
+  await catchUp();
+});
+after(() => gateway?.stop());
+
+describe('renewal without a mail', () => {
+  it('gives a new certificate a month before the end, and keeps the old key for reading', async () => {
+    const renew = (day: number) =>
+      renewPeople(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, why) =>
+        assert.fail(address + why),
+      );
+    const old = models.people.person('reader@example.org')!.smime!;
+    assert.equal(await renew(690), 0);
+    assert.equal(await renew(710), 1);
+    await catchUp();
+    assert.equal(await renew(710), 0);
+    const next = models.people.person('reader@example.org')!.smime!;
+    assert.ok(next.notAfter > AT + 1400 * DAY);
+    assert.equal(models.ownKeys.get(old.encryption.keyId)?.status, 'retired');
+  });
+
+  it('makes the next authority before certificates would be cut short', async () => {
+    const renew = (day: number) => renewAuthorities(gateway.ports, ca(), meta({ atMs: AT + day * DAY }));
+    assert.deepEqual(await renew(2_700), []);
+    assert.deepEqual(await renew(2_900), ['people', 'servers']);
+    assert.equal((await issuerFor(gateway.ports, 'people'))?.facts.authorityId, 'people-2');
+    assert.deepEqual(await renew(2_900), []);
+  });
+
+  it('gives new certificates to those whose authority was revoked', async () => {
+    const later = (): ReturnType<typeof meta> => meta({ atMs: AT + 2_900 * DAY });
+    await ca().enrol({ address: 'reader@example.org', name: '' }, later());
+    await ca().createIssuing('people', later());
+    const renew = () =>
+      renewPeople(gateway.ports, ca(), models, meta({ atMs: AT + 2_901 * DAY }), assert.fail);
+    await catchUp();
+    const before = await renew(); // Whose certificates have ended meanwhile.
+    await catchUp();
+    const revoked = (await readAuthority(gateway.ports, 'people-2'))!.facts.sha256;
+    await ca().revoke(revoked, 'cACompromise', meta({ atMs: AT + 2_901 * DAY }));
+    await catchUp();
+    assert.deepEqual([before, await renew()], [1, 1]);
+    await catchUp();
+    assert.equal(await renew(), 0);
+  });
+});

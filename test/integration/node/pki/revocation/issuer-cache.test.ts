@@ -1,0 +1,85 @@
+/**
+ * Issuers from where a certificate says they are: in each form that authorities publish, and nothing else.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { fetchedIssuers } from '#node/pki/revocation/issuer-cache.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
+import {
+  authority,
+  inFolder,
+  openssl,
+  pem,
+  person,
+  root,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+
+const top = root();
+const low = authority(top, 'Low').certificate;
+const cross = authority(root({ name: 'Other' }), 'Low').certificate;
+const files = new Map<string, Uint8Array | string>();
+const asked: string[] = [];
+const own = allowedRanges(['127.0.0.0/8']);
+const issuersOf = fetchedIssuers({ get: (request) => guardedGet(request, own) }, () => Date.now());
+let server: Server;
+
+before(async () => {
+  server = createServer(({ url = '' }, response) => {
+    asked.push(url);
+    response.writeHead(files.has(url) ? 200 : 404).end(files.get(url));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+});
+after(() => server?.close());
+
+async function issuersAt(path: string): Promise<string[]> {
+  const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
+  const found = await issuersOf(person(top, { more: [accessTo({ issuer })] }).certificate.der);
+  return found.map((der) => Buffer.from(der).toString('hex'));
+}
+const hex = (...certificates: { readonly der: Uint8Array }[]): string[] =>
+  certificates.map(({ der }) => Buffer.from(der).toString('hex'));
+
+/** By OpenSSL, as authorities make it. */
+function p7c(form: 'DER' | 'PEM'): string {
+  return inFolder((folder) => {
+    const certificates = join(folder, 'certificates.pem');
+    writeFileSync(certificates, pem(low.der) + pem(cross.der));
+    const made = openssl('crl2pkcs7', '-nocrl', '-certfile', certificates, '-outform', 'PEM');
+    return form === 'PEM'
+      ? made
+      : Buffer.from(made.replace(/-----.*-----/g, ''), 'base64').toString('latin1');
+  });
+}
+
+describe('the certificate of an issuer', () => {
+  it('is read as DER, PEM and P7C', async () => {
+    files.set('/der', low.der);
+    files.set('/pem', pem(low.der));
+    files.set('/p7c', Buffer.from(p7c('DER'), 'latin1'));
+    files.set('/p7c.pem', p7c('PEM'));
+    assert.deepEqual(await issuersAt('/der'), hex(low));
+    assert.deepEqual(await issuersAt('/pem'), hex(low));
+    assert.deepEqual((await issuersAt('/p7c')).sort(), hex(low, cross).sort());
+    assert.deepEqual((await issuersAt('/p7c.pem')).sort(), hex(low, cross).sort());
+  });
+  it('is fetched once for all who name its address', async () => {
+    files.set('/shared', low.der);
+    const together = await Promise.all([issuersAt('/shared'), issuersAt('/shared')]);
+    const later = await issuersAt('/shared');
+    assert.deepEqual([...together, later], [hex(low), hex(low), hex(low)]);
+    assert.equal(asked.filter((path) => path === '/shared').length, 1);
+  });
+  it('is none when it is a person’s, a page, or not there', async () => {
+    files.set('/person', person(top).certificate.der);
+    files.set('/page', '<html>moved</html>');
+    for (const path of ['/person', '/page', '/gone']) assert.deepEqual(await issuersAt(path), [], path);
+  });
+});

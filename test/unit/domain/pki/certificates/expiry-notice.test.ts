@@ -1,0 +1,24 @@
+/** What people are told to end soon, each thing once. */
+import { it } from 'node:test';
+import { endingNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
+import { specification } from '../../specification.ts';
+
+const { given } = specification(endingNoticeDecider);
+const [first, next] = [
+  { thing: 'receive.tlsCertificate', endsAt: 90 },
+  { thing: 'receive.tlsCertificate', endsAt: 180 },
+];
+
+it('is recorded with what is new in it, and not at all without', () => {
+  const told = { type: 'EndingsTold', things: [first], at: 1 } as const;
+  given()
+    .when({ type: 'TellEndings', things: [first], at: 1 })
+    .records(told);
+  given(told)
+    .when({ type: 'TellEndings', things: [first], at: 2 })
+    .recordsNothing();
+  given(told)
+    .when({ type: 'TellEndings', things: [first, next], at: 2 })
+    .records({ type: 'EndingsTold', things: [next], at: 2 });
+  given().when({ type: 'TellEndings', things: [], at: 1 }).recordsNothing();
+});

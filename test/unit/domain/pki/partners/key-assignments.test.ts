@@ -1,0 +1,55 @@
+/** Keys for addresses that they do not name, and tags in addresses. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { reachDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
+import { ReachProjection } from '#projections/reach.ts';
+import { recorded } from '../../../../support/projections/history.ts';
+import { specification } from '../../specification.ts';
+
+const target = 'company.example';
+const key = `smime/${'ab'.repeat(32)}`;
+
+describe('a key of a whole domain', () => {
+  const { given } = specification(reachDecider);
+  const assigned = { type: 'KeyAssigned', target, key, at: 1 } as const;
+
+  it('is assigned once, and taken away again', () => {
+    given().when({ type: 'AssignKey', target, key, at: 1 }).records(assigned);
+    given(assigned).when({ type: 'AssignKey', target, key, at: 2 }).recordsNothing();
+    given(assigned)
+      .when({ type: 'UnassignKey', target, key, at: 2 })
+      .records({ type: 'KeyUnassigned', target, key, at: 2 });
+    given().when({ type: 'UnassignKey', target, key, at: 2 }).refuses('unknown');
+  });
+
+  it('stands behind what is said of one address', () => {
+    const projection = new ReachProjection();
+    const own = { type: 'KeyAssigned', target: 'Anna@company.example', key: 'smime/cd', at: 5 } as const;
+    const history = recorded(
+      { reach: target, event: assigned },
+      { reach: 'anna@company.example', event: own },
+    );
+    for (const event of history) projection.apply(event);
+    assert.deepEqual(projection.keysFor('anna@company.example', true), [
+      { key: 'smime/cd', since: 5 },
+      { key, since: 0 },
+    ]);
+    assert.deepEqual(projection.keysFor('anna@company.example', false), [{ key: 'smime/cd', since: 5 }]);
+    assert.deepEqual(projection.targetsOf(key), [target]);
+  });
+});
+
+describe('an address without its tag', () => {
+  it('is what stands before the mark of its domain', () => {
+    assert.equal(withoutTag('bob.miller+invoice@x.example', '+'), 'bob.miller@x.example');
+    assert.equal(withoutTag('bob+a+b@x.example', '+'), 'bob@x.example');
+    assert.equal(withoutTag('bob-list@x.example', '-'), 'bob@x.example');
+  });
+
+  it('is none where there is no tag, no name before it, or no such custom', () => {
+    for (const address of ['bob@x.example', '+tag@x.example', '"a+b c"@x.example', 'bob@x+y.example'])
+      assert.equal(withoutTag(address, '+'), null, address);
+    assert.equal(withoutTag('bob+tag@x.example', 'none'), null);
+    assert.equal(withoutTag('anna-maria@x.example', '+'), null);
+  });
+});

@@ -1,0 +1,87 @@
+/** What ends when, and which of it needs an operator. */
+import assert from 'node:assert/strict';
+import { X509Certificate as NodeCertificate } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { endingSoon, endingsOf, isRoutine } from '#node/pki/ca/expiries.ts';
+import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { certificateArrives, type Happening, recorded } from '../../../../support/projections/history.ts';
+
+const DAY = 86_400_000;
+const NOW = 1000 * DAY;
+const until = (days: number) => ({ notAfter: NOW + days * DAY });
+
+function endings(...happenings: Happening[]) {
+  const models = new ReadModels();
+  for (const event of recorded(...happenings)) models.apply(event);
+  const root = '/no-such-data-folder';
+  return endingsOf(
+    { models, settings: settingsSchema.parse({ data: root }), layout: layoutOf(root) },
+    NOW,
+    Number.POSITIVE_INFINITY,
+  );
+}
+
+describe('what ends soon', () => {
+  it('takes a revocation list for routine until its renewal is overdue', () => {
+    assert.equal(isRoutine({ what: 'own-list', endsAtMs: NOW + 5 * DAY }, NOW), true);
+    assert.equal(isRoutine({ what: 'own-list', endsAtMs: NOW + DAY }, NOW), false);
+    assert.equal(isRoutine({ what: 'server-file', endsAtMs: NOW + 20 * DAY }, NOW), false);
+  });
+
+  it('leaves out a certificate that another one follows', () => {
+    const rows = endings(
+      certificateArrives('aa', until(5)),
+      certificateArrives('bb', until(400)),
+      certificateArrives('cc', { ...until(9), addresses: ['carol@partner.example'] }),
+      certificateArrives('dd', { ...until(-90), addresses: ['dora@partner.example'] }),
+    );
+    assert.deepEqual(
+      rows.map(({ id, name }) => [id, name]),
+      [
+        ['smime/cc', 'carol@partner.example'],
+        ['smime/bb', 'bob@partner.example'],
+      ],
+    );
+  });
+
+  it('asks an operator for an authority that is trusted, not for a partner', () => {
+    const anchor = { type: 'TrustAnchorAdded', sha256: 'ca', der: 'MAA', subject: 'CN=CA', at: 1 } as const;
+    const rows = endings(certificateArrives('aa', until(2)), {
+      anchor: 'ca',
+      event: { ...anchor, ...until(20) },
+    });
+    assert.deepEqual(
+      rows.map(({ what }) => what),
+      ['partner-certificate', 'trust-anchor'],
+    );
+    assert.deepEqual(endingSoon(rows, NOW), { count: 1, name: 'CN=CA', endsAtMs: NOW + 20 * DAY });
+    assert.equal(endingSoon(rows, NOW - 30 * DAY), null);
+  });
+
+  it('knows the TLS certificates that this gateway makes for itself', (test) => {
+    const root = mkdtempSync(join(tmpdir(), 'sealgate-endings-'));
+    test.after(() => rmSync(root, { recursive: true, force: true }));
+    const layout = layoutOf(root);
+    const { certificate } = make({ notAfter: NOW + 5 * DAY });
+    for (const folder of [layout.webTls, layout.publishTls]) {
+      mkdirSync(folder, { recursive: true });
+      writeFileSync(certificatePath(folder), new NodeCertificate(certificate.der).toString());
+    }
+    const settings = settingsSchema.parse({ data: root, web: { tls: 'own-ca' }, publish: { tls: 'own-ca' } });
+    const rows = endingsOf({ models: new ReadModels(), settings, layout }, NOW, 0);
+    assert.deepEqual(
+      rows.map(({ what, name }) => [what, name]),
+      [
+        ['own-server', 'HTTPS'],
+        ['own-server', 'publish.tls'],
+      ],
+    );
+  });
+});

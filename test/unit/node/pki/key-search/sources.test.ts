@@ -1,0 +1,103 @@
+/**
+ * Which question goes where, by protocol. The network is a list of answers here: a Web Key Directory is asked at port 443 of
+ * names that a test cannot have. The other protocols are also tried with real servers (test/system/gateway/key-search.test.ts).
+ */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type KeySource, keySourceSchema } from '#domain/pki/partners/key-search.ts';
+import { askSource } from '#node/pki/key-search/sources.ts';
+import type { DirectorySearch, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
+
+const key = Buffer.from('a key');
+const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isNoName: true };
+const keys = { openToken: async () => Buffer.from('secret') };
+
+function source(fields: object): KeySource {
+  return keySourceSchema.parse({ name: 'test', ...fields });
+}
+
+/** `answers`: by the beginning of the address; anything else is 404. */
+async function ask(
+  one: KeySource,
+  answers: Readonly<Record<string, ExchangeResult | Buffer>>,
+  address: string,
+) {
+  const asked: string[] = [];
+  const fetch = {
+    exchange: async ({ url }: { url: string }): Promise<ExchangeResult> => {
+      asked.push(url);
+      const answer = Object.entries(answers).find(([start]) => url.startsWith(start))?.[1];
+      if (answer === undefined) return { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) };
+      return Buffer.isBuffer(answer) ? { kind: 'ok', status: 200, headers: {}, bytes: answer } : answer;
+    },
+  } as unknown as FetchPort;
+  return { asked, answer: await askSource(one, keys, { fetch, address, timeoutMs: 1000 }) };
+}
+
+describe('a Web Key Directory', () => {
+  const wkd = source({ kind: 'wkd' });
+  const name = 'iy9q119eutrkn8s1mk4r39qejnbu3n5q?l=Joe.Doe';
+
+  it('is asked at the name that belongs to it, and nowhere else when that exists', async () => {
+    const { asked, answer } = await ask(wkd, {}, 'Joe.Doe@example.org');
+    assert.deepEqual(asked, [`https://openpgpkey.example.org/.well-known/openpgpkey/example.org/hu/${name}`]);
+    assert.deepEqual(answer, { kind: 'answered', found: { certificates: [], openPgp: [] } });
+  });
+
+  it('is asked at the domain itself when there is no such name', async () => {
+    const answers = { 'https://openpgpkey.': noName, 'https://example.org/': key };
+    const { asked, answer } = await ask(wkd, answers, 'Joe.Doe@example.org');
+    assert.equal(asked[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
+    assert.deepEqual(answer, { kind: 'answered', found: { certificates: [], openPgp: [key] } });
+  });
+
+  it('is no fault where a domain has none', async () => {
+    const { answer } = await ask(wkd, { 'https://': noName }, 'joe@example.org');
+    assert.equal(answer.kind, 'answered');
+  });
+});
+
+describe('a key server', () => {
+  it('is asked by HKP at the port of its scheme, for exactly the address', async () => {
+    const query = '/pks/lookup?op=get&options=mr&exact=on&search=a%26b%40example.org';
+    for (const [server, base] of [
+      ['hkp://keys.example', 'http://keys.example:11371'],
+      ['hkp://keys.example:80', 'http://keys.example'],
+      ['hkps://keys.example', 'https://keys.example'],
+      ['https://keys.example/', 'https://keys.example'],
+    ]) {
+      const { asked } = await ask(source({ kind: 'hkp', server }), {}, 'a&b@example.org');
+      assert.deepEqual(asked, [base + query]);
+    }
+  });
+
+  it('that fails is not taken for one that knows none', async () => {
+    const busy: ExchangeResult = { kind: 'ok', status: 503, headers: {}, bytes: Buffer.alloc(0) };
+    const vks = source({ kind: 'vks', server: 'https://keys.example' });
+    const { asked, answer } = await ask(vks, { 'https://': busy }, 'a@example.org');
+    assert.deepEqual(asked, ['https://keys.example/vks/v1/by-email/a%40example.org']);
+    assert.deepEqual(answer, { kind: 'silent', why: 'HTTP status 503' });
+  });
+});
+
+describe('a directory', () => {
+  it('gets the address as a value, whatever stands in it, and signs in with the password in clear', async () => {
+    const searches: DirectorySearch[] = [];
+    const fetch = {
+      searchDirectory: async (search: DirectorySearch) => {
+        searches.push(search);
+        return { kind: 'ok', entries: [] };
+      },
+    } as unknown as FetchPort;
+    const user = { dn: 'cn=reader', password: 'token' };
+    const server = 'ldap://directory.example';
+    const directory = source({ kind: 'ldap', server, base: 'o=x', filter: '(mail=%a)', user });
+    await askSource(directory, keys, { fetch, address: 'a*)(uid=\\@example.org', timeoutMs: 1000 });
+    assert.equal(searches[0]?.filter, '(mail=a\\2a\\29\\28uid=\\5c@example.org)');
+    assert.deepEqual(searches[0]?.user, { dn: 'cn=reader', password: 'secret' });
+    for (const local of ['cash$$desk', 'r$&d', "pay$'day", 'a$`b', '%a']) {
+      await askSource(directory, keys, { fetch, address: `${local}@example.org`, timeoutMs: 1000 });
+      assert.equal(searches.at(-1)?.filter, `(mail=${local}@example.org)`);
+    }
+  });
+});

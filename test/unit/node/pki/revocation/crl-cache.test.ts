@@ -1,0 +1,152 @@
+/** Revocation lists of others: kept on disk, and only so many of them. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, it } from 'node:test';
+import { fetchedLists } from '#node/pki/revocation/crl-cache.ts';
+import { listFolder } from '#node/pki/revocation/crl-store.ts';
+import type { FetchResult, GetRequest } from '#node/platform/fetch/port.ts';
+import { root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+import { NO_FOLDER } from '../../../../support/node/pki/revocation/validation-here.ts';
+
+const place = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
+after(() => rmSync(place, { recursive: true }));
+const ca = root();
+const fail = (error: Error): never => {
+  throw error;
+};
+const ONE = 'http://lists.example/one.crl';
+const octets = makeCrl(ca, { nextUpdateMs: Date.now() + 86_400_000 });
+
+function server(): { asked: string[]; away: boolean; get(request: { url: string }): Promise<FetchResult> } {
+  const asked: string[] = [];
+  return {
+    asked,
+    away: false,
+    async get({ url }) {
+      asked.push(url);
+      return this.away
+        ? { kind: 'failed', detail: 'away' }
+        : { kind: 'ok', bytes: octets, mediaType: 'application/pkix-crl' };
+    },
+  };
+}
+
+it('a list serves after a restart, and while its server is away', async () => {
+  const path = join(place, 'restart');
+  const folder = listFolder(path, fail);
+  const web = server();
+  let nowMs = Date.now();
+  await fetchedLists(web, folder, () => nowMs).refresh([ONE]);
+  await folder.write('http://lists.example/other.crl', octets); // Behind the first.
+
+  const restarted = fetchedLists(web, folder, () => nowMs);
+  await restarted.refresh([ONE]);
+  assert.equal(restarted.at([ONE]).length, 1);
+  assert.deepEqual(web.asked, [ONE]); // It is of this hour.
+
+  nowMs += 2 * 3_600_000;
+  web.away = true;
+  const later = fetchedLists(web, folder, () => nowMs);
+  await later.refresh([ONE]);
+  assert.equal(later.at([ONE]).length, 1);
+  assert.deepEqual(later.problems([ONE]), [`${ONE}: away`]);
+
+  for (const name of readdirSync(path)) writeFileSync(join(path, name), 'damaged');
+  const damaged = fetchedLists(web, folder, () => nowMs);
+  await damaged.refresh([ONE]);
+  assert.equal(damaged.at([ONE]).length, 0);
+});
+
+it('what was used last stays in memory, the others come back from the disk', async () => {
+  const web = server();
+  const urls = [1, 2, 3].map((n) => `http://lists.example/${n}.crl`);
+  const folder = listFolder(join(place, 'memory'), fail);
+  const lists = fetchedLists(web, folder, () => Date.now(), octets.length * 2);
+  for (const url of urls) await lists.refresh([url]);
+  assert.deepEqual(
+    lists.at(urls).map(({ url }) => url),
+    urls.slice(1),
+  );
+  await folder.write(ONE, octets); // Behind all others.
+  await lists.refresh(urls.slice(0, 1));
+  assert.equal(lists.at(urls.slice(0, 1)).length, 1);
+  assert.equal(web.asked.length, 3);
+});
+
+it('the folder does not grow over its limit', async () => {
+  const path = join(place, 'small');
+  const folder = listFolder(path, fail, 250);
+  for (const [i, url] of ['a', 'b', 'c'].entries()) {
+    await folder.write(url, new Uint8Array(100));
+    for (const name of readdirSync(path)) {
+      if (i === 0) utimesSync(join(path, name), 1, 1);
+    }
+  }
+  assert.equal(await folder.read('a'), null);
+  assert.equal((await folder.read('b'))?.octets.length, 100);
+  assert.equal((await folder.read('c'))?.octets.length, 100);
+});
+
+const served = (bytes: Uint8Array, more = {}): FetchResult => ({ kind: 'ok', bytes, mediaType: '', ...more });
+
+it('a CRL is fetched again at its nextUpdate, conditionally, also after a restart', async () => {
+  let nowMs = Math.floor(Date.now() / 1000) * 1000;
+  const nextUpdateMs = nowMs + 50_000;
+  const validators = { etag: '"1"' };
+  const sent: GetRequest['validators'][] = [];
+  let response = served(makeCrl(ca, { nextUpdateMs }), { validators });
+  const get = async (request: GetRequest): Promise<FetchResult> => {
+    sent.push(request.validators);
+    return response;
+  };
+  const folder = listFolder(join(place, 'expiring'), fail);
+  const running = fetchedLists({ get }, folder, () => nowMs);
+  await running.refresh([ONE]);
+  nowMs = nextUpdateMs + 1;
+  response = served(new Uint8Array(), { notModified: true }); // The CA is late.
+  for (const _ of [1, 2]) await running.refresh([ONE]);
+  assert.match(running.problems([ONE]).join(), /the CRL expired at/);
+
+  await folder.written();
+  response = served(octets);
+  const restarted = fetchedLists({ get }, folder, () => nowMs);
+  await restarted.refresh([ONE]);
+  assert.deepEqual(sent, [undefined, validators, validators]);
+  assert.ok(Buffer.from(octets).equals(restarted.at([ONE])[0]!.crl.der));
+  await folder.written();
+});
+
+it('a slow download continues in the background, and is started once', async () => {
+  const download = Promise.withResolvers<FetchResult>();
+  let requests = 0;
+  const get = (): Promise<FetchResult> => {
+    requests += 1;
+    return download.promise;
+  };
+  const lists = fetchedLists({ get }, NO_FOLDER, Date.now, undefined, 1);
+  for (const _ of [1, 2]) await lists.refresh([ONE]);
+  assert.deepEqual(lists.problems([ONE]), [`${ONE}: the download has not finished`]);
+  download.resolve(served(octets));
+  await new Promise(setImmediate);
+  assert.deepEqual([lists.at([ONE]).length, lists.problems([ONE]), requests], [1, [], 1]);
+});
+
+it('a rate-limited CRL server is asked again as Retry-After says', async () => {
+  let nowMs = Date.now();
+  const retryAtMs = nowMs + 600_000;
+  const get = async (): Promise<FetchResult> =>
+    nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : served(octets);
+  const lists = fetchedLists({ get }, NO_FOLDER, () => nowMs);
+  for (const [atMs, count] of [
+    [nowMs, 0],
+    [retryAtMs - 1, 0],
+    [retryAtMs, 1],
+  ] as const) {
+    nowMs = atMs;
+    await lists.refresh([ONE]);
+    assert.equal(lists.at([ONE]).length, count);
+  }
+});

@@ -1,0 +1,67 @@
+/**
+ * Revocation lists as files: whose word counts, and what happens when one is replaced or damaged.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import pino from 'pino';
+import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
+import { fetchedLists } from '#node/pki/revocation/crl-cache.ts';
+import { KnownAuthorities } from '#node/pki/revocation/known-authorities.ts';
+import { localLists } from '#node/pki/revocation/local-crls.ts';
+import { responders } from '#node/pki/revocation/ocsp-client.ts';
+import {
+  DAY,
+  NOW,
+  pem,
+  person,
+  root,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { type CrlShape, makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+import { NO_FOLDER } from '../../../../support/node/pki/revocation/validation-here.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-lists-'));
+after(() => rmSync(folder, { recursive: true }));
+let nowMs = NOW;
+const clock = (): number => nowMs;
+const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
+const ports = {
+  authorities: new KnownAuthorities(),
+  local: localLists(folder, pino({ level: 'silent' }), clock),
+  lists: fetchedLists({ get: nobody }, NO_FOLDER, clock),
+  responders: responders({ exchange: nobody }, clock),
+  nowMs: clock,
+};
+const ca = root();
+const { certificate } = person(ca);
+
+async function status(): Promise<string> {
+  nowMs += 10_000;
+  const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, others: [] };
+  return (await certificateStatus(ports, question, 0)).kind;
+}
+const put = (octets: Uint8Array | string): void => writeFileSync(join(folder, 'ca.crl'), octets);
+const list = (shape: CrlShape, by = ca): Uint8Array => makeCrl(by, shape);
+
+describe('a revocation list in the folder', () => {
+  it('says good and revoked, in DER and PEM', async () => {
+    assert.equal(await status(), 'unknown');
+    put(list({}));
+    assert.equal(await status(), 'good');
+    put(pem(list({ number: 2, revoked: [certificate] }), 'X509 CRL'));
+    assert.equal(await status(), 'revoked');
+  });
+  it('stays in force while its file is damaged', async () => {
+    put('half a li');
+    assert.equal(await status(), 'revoked');
+  });
+  it('says nothing when it is somebody else’s, or has ended', async () => {
+    put(list({}, root()));
+    assert.equal(await status(), 'unknown');
+    put(list({ number: 3, thisUpdateMs: NOW - 9 * DAY }));
+    assert.equal(await status(), 'unknown');
+  });
+});

@@ -1,0 +1,83 @@
+/** What is kept of the log says the same after it was written down and read again. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { deserialize, serialize } from 'node:v8';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { LogKnowledge, type SavedKnowledge } from '#node/pki/revocation/log-index.ts';
+import { DAY, NOW, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
+import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
+
+const PARTNERS = 5_000;
+const ca = root();
+const [ann, ben] = [person(ca).certificate, person(ca).certificate];
+const { sha256, der, notAfterMs } = ca.certificate;
+const facts = {
+  authorityId: 'internal',
+  keyId: 'k',
+  sha256,
+  der: toBase64Url(der),
+  subject: '',
+  notAfter: notAfterMs,
+};
+const list = (number: number) => ({
+  authority: 'internal',
+  event: {
+    type: 'CrlIssued' as const,
+    number,
+    thisUpdate: NOW,
+    nextUpdate: NOW + DAY,
+    der: toBase64Url(makeCrl(ca, { number, thisUpdateMs: NOW - DAY })),
+    at: NOW,
+  },
+});
+const revoked = {
+  type: 'SerialRevoked',
+  serial: ben.serial,
+  reason: 'superseded',
+  notAfter: notAfterMs,
+  at: NOW,
+} as const;
+
+function ofHistory(): LogKnowledge {
+  const knowledge = new LogKnowledge();
+  const history = recorded(
+    {
+      authority: 'internal',
+      event: { type: 'AuthorityCreated', ...facts, crlUrl: 'http://ca.example/', at: NOW },
+    },
+    list(1),
+    list(2),
+    { authority: 'internal', event: revoked },
+    ...Array.from({ length: PARTNERS }, (_, i) => certificateArrives(`c${i}`, { serial: i.toString(16) })),
+  );
+  for (const event of history) knowledge.apply(event);
+  return knowledge;
+}
+
+function restored(knowledge: LogKnowledge): LogKnowledge {
+  const again = new LogKnowledge();
+  again.restore(deserialize(serialize(knowledge.save())) as SavedKnowledge);
+  return again;
+}
+
+describe('what is known of the log', () => {
+  for (const [how, knowledge] of Object.entries({ followed: ofHistory(), restored: restored(ofHistory()) })) {
+    it(`says which certificates of ours are revoked: ${how}`, () => {
+      const status = (one: typeof ann) => knowledge.authorities.statusOf(one, ca.certificate, NOW);
+      assert.equal(status(ann)?.kind, 'good');
+      assert.deepEqual(status(ben), { kind: 'revoked', atMs: NOW, reason: 'superseded' });
+      assert.equal(knowledge.authorities.statusOf(ann, root().certificate, NOW), null);
+    });
+    it(`finds each certificate by its serial number: ${how}`, () => {
+      for (let i = 0; i < PARTNERS; i++) {
+        const found = [...knowledge.certificates.find(i.toString(16))];
+        assert.ok(found.includes(BigInt(5 + i)), `${i}: ${found}`);
+      }
+      assert.deepEqual([...knowledge.certificates.find('ffffff')], []);
+    });
+  }
+  it('keeps only the newest list of an authority', () => {
+    assert.equal(ofHistory().save().events.length, 3);
+  });
+});

@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { randomOctets } from '#node/storage/spool/random-pool.ts';
+
+it('random octets are others each time, as many as were asked for, and stay as they are', () => {
+  const sizes = [4, 16, 32, 100];
+  const all = Array.from({ length: 2000 }, (_, i) => randomOctets(sizes[i % sizes.length] as number));
+  const texts = all.map((octets) => octets.toString('hex'));
+  for (const [i, octets] of all.entries()) assert.equal(octets.length, sizes[i % sizes.length]);
+  const salts = texts.filter((text) => text.length >= 32).map((text) => text.slice(0, 32));
+  assert.equal(new Set(salts).size, salts.length);
+  const counts = new Array<number>(256).fill(0);
+  for (const octet of Buffer.concat(all)) counts[octet] = (counts[octet] as number) + 1;
+  assert.ok(Math.min(...counts) > 150 && Math.max(...counts) < 450, `of 76,000 octets: ${counts}`); // 297 each: eight deviations.
+});
