@@ -10,7 +10,9 @@
  * The own mail server decides who may send for whom. Calendar messages are the exception: any attendee can forward a meeting,
  * with added text, under its organiser's From address.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
+import { type Reason, reason } from '#domain/policy/reasons.ts';
 
 /** What the mail says of itself. */
 export interface AuthorClaim {
@@ -48,11 +50,11 @@ export interface Author {
   /** Null: it is not by one of ours. */
   readonly address: string | null;
   /** Why not, for the trace; else empty. */
-  readonly whyNot: string;
+  readonly whyNot: Reason;
 }
 
 const by = (address: string): Author => ({ address, whyNot: '' });
-const byNobody = (whyNot: string): Author => ({ address: null, whyNot });
+const byNobody = (whyNot: Reason): Author => ({ address: null, whyNot });
 
 /** `mailFrom`: null for the null reverse-path. Only for mail from inside. */
 export function authorOf(claim: AuthorClaim, mailFrom: string | null, people: OurPeople): Author {
@@ -63,21 +65,23 @@ export function authorOf(claim: AuthorClaim, mailFrom: string | null, people: Ou
     return author;
   if (author.address !== from) return author;
   const isProven = mailFrom !== null && isSame(sentBy, mailFrom);
-  return isProven ? by(mailFrom) : byNobody('a meeting sent by someone other than its author');
+  return isProven ? by(mailFrom) : byNobody(reason('cause.forwardedMeeting'));
 }
 
 function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, people: OurPeople): Author {
   const { from, sentBy, passedOn, isBounce } = claim;
-  if (isBounce) return byNobody('a report of a mail system');
-  if (passedOn) return byNobody('it came in from outside and was passed on');
-  if (from !== null && !people.isOurs(from)) return byNobody('From is not an address of ours');
-  if (mailFrom === null) return from === null ? byNobody('the mail has no sender') : by(from);
+  if (isBounce) return byNobody(reason('cause.deliveryReport'));
+  if (passedOn) return byNobody(reason('cause.redirected'));
+  if (from !== null && !people.isOurs(from)) return byNobody(reason('cause.externalFrom'));
+  if (mailFrom === null) return from === null ? byNobody(reason('cause.noSender')) : by(from);
   const isRewritten = isRewrittenSender(mailFrom);
   if (from === null) {
-    return people.isOurs(mailFrom) && !isRewritten ? by(mailFrom) : byNobody('the sender is not one of ours');
+    return people.isOurs(mailFrom) && !isRewritten
+      ? by(mailFrom)
+      : byNobody(reason('cause.senderNotInternal'));
   }
   if (isSame(from, mailFrom)) return by(from);
-  if (isRewritten || !isUnderOurs(mailFrom, people)) return byNobody('its sender is somebody outside');
+  if (isRewritten || !isUnderOurs(mailFrom, people)) return byNobody(reason('cause.externalEnvelopeSender'));
   if (!people.isPerson(mailFrom)) return by(from);
   return sentBy !== null && isSame(sentBy, mailFrom) ? by(from) : by(mailFrom);
 }

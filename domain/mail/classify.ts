@@ -5,6 +5,7 @@
  * inside. "Encrypted" means for a mail from inside that all of it is: a mail with one encrypted attachment still
  * has to be encrypted.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import { addressListIn, parseFrom } from '#domain/formats/address/address-list.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
@@ -21,6 +22,7 @@ import type {
   PersonFacts,
   RecipientFacts,
 } from '#domain/policy/facts.ts';
+import { type Reason, reason } from '#domain/policy/reasons.ts';
 
 import type { Author } from './author.ts';
 import { isBounce } from './bounce.ts';
@@ -34,9 +36,9 @@ import { wholeEncryptionOf } from './whole-encryption.ts';
 /** What the own mail program of one of ours opens. */
 export interface ClientKeys {
   readonly certificate: Uint8Array | null;
-  readonly whyNoCertificate: string;
+  readonly whyNoCertificate: Reason;
   readonly openPgpKey: Uint8Array | null;
-  readonly whyNoOpenPgpKey: string;
+  readonly whyNoOpenPgpKey: Reason;
 }
 
 /** An absent colleague's deputies, each with what can be encrypted to them. */
@@ -45,10 +47,10 @@ export interface Absence {
     readonly address: string;
     readonly withPrivate: boolean;
     readonly certificate: Uint8Array | null;
-    readonly whyNoCertificate: string;
+    readonly whyNoCertificate: Reason;
     readonly failedLookup?: FailedLookup | undefined;
     readonly openPgpKey: Uint8Array | null;
-    readonly whyNoOpenPgpKey: string;
+    readonly whyNoOpenPgpKey: Reason;
     readonly client?: ClientKeys | undefined;
   }[];
   readonly alone: boolean;
@@ -68,11 +70,11 @@ export interface PeopleFacts {
     readonly person: PersonFacts;
     readonly comesBack?: boolean;
     readonly certificate: Uint8Array | null;
-    readonly whyNoCertificate: string;
+    readonly whyNoCertificate: Reason;
     readonly failedLookup?: FailedLookup | undefined;
     readonly openPgpKey: Uint8Array | null;
-    readonly whyNoOpenPgpKey: string;
-    readonly keySearch: string;
+    readonly whyNoOpenPgpKey: Reason;
+    readonly keySearch: Reason;
     readonly form?: MailForm | undefined;
     readonly exactProfile?: string | undefined;
     readonly client?: ClientKeys | undefined;
@@ -175,7 +177,7 @@ function recipientFacts(
       smime: r.whyNoCertificate,
       openpgp: r.whyNoOpenPgpKey,
       pdf: r.pdf.whyNot,
-      webmail: r.webmail?.whyNot ?? 'there is no webmail server',
+      webmail: r.webmail?.whyNot ?? reason('cause.noWebmailServer'),
     },
     hasPdfPassword: r.pdf.hasPassword,
     ...(r.webmail?.hasAccount && { hasWebmailAccount: true }),
@@ -207,8 +209,8 @@ const deputyFacts = (reader: Absence['readers'][number], addressed: ReadonlySet<
   impossibleBecause: {
     smime: reader.whyNoCertificate,
     openpgp: reader.whyNoOpenPgpKey,
-    pdf: 'for a deputy',
-    webmail: 'for a deputy',
+    pdf: reason('cause.notForDelegates'),
+    webmail: reason('cause.notForDelegates'),
   },
   ...(reader.failedLookup && { failedLookups: [reader.failedLookup] }),
   ...(reader.client && { client: clientFacts(reader.client) }),

@@ -13,6 +13,7 @@ import type { NoticeTemplate } from '#domain/partners/notices/notice-template.ts
 import type { MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import type { Reason } from '#domain/policy/reasons.ts';
 import type { Stranger } from './author.ts';
 import type { Conversions } from './conversions.ts';
 import type { Verdict } from './verdict.ts';
@@ -85,7 +86,7 @@ export interface OutgoingMail {
   /** It tells of the mailbox copy with this index, and leaves when a server has that. */
   readonly follows?: number;
   /** For the trace: made, but not quite as it was asked for. */
-  readonly note?: string;
+  readonly note?: Reason;
 }
 
 /** What a mail for webmail needs beside its sealed octets. */

@@ -2,8 +2,10 @@
  * By which method a mail is encrypted for one recipient, and to whose keys: those that are known of a partner, or what the own
  * mail program of one of ours opens. Pure.
  */
+
 import type { Action, Pass } from './actions.ts';
 import { isSignMethod, type MailFacts, type Method, type RecipientFacts } from './facts.ts';
+import { methodName, type Reason, reason } from './reasons.ts';
 
 type EncryptAction = Extract<Action, { do: 'encrypt' }>;
 
@@ -27,7 +29,7 @@ export function chooseEncryption(
   { actions }: Pass,
   mail: MailFacts,
   recipient: RecipientFacts,
-  reasons: string[],
+  reasons: Reason[],
 ): EncryptionChoice {
   const action = actions.find((one) => one.do === 'encrypt');
   if (!action) return { method: null };
@@ -36,7 +38,7 @@ export function chooseEncryption(
   const closed =
     goesInwards || mail.zone === 'inside' ? arrivesClosed(mail, recipient, decrypts) : mail.isEncrypted;
   if (closed) {
-    reasons.push('already encrypted by the sender: not encrypted twice');
+    reasons.push(reason('step.alreadyEncrypted'));
     return { method: null };
   }
   // A key that the gateway holds may have been exported to the program: without `to: client` it serves, too.
@@ -58,12 +60,12 @@ function arrivesClosed(mail: MailFacts, { closed }: RecipientFacts, decrypts: bo
   return decrypts ? closed.opened : closed.asItCame;
 }
 
-const NO_CLIENT_KEY = 'no key of their own mail program known';
+const NO_CLIENT_KEY = reason('cause.noClientKey');
 
 function encryptToClient(
   action: EncryptAction,
   recipient: RecipientFacts,
-  reasons: string[],
+  reasons: Reason[],
 ): EncryptionChoice {
   const { client, possible, impossibleBecause } = recipient;
   const known = client ?? {
@@ -75,15 +77,20 @@ function encryptToClient(
     possible: { ...possible, ...known.possible },
     impossibleBecause: { ...impossibleBecause, ...known.impossibleBecause },
   };
-  reasons.push("to the keys of the recipient's own mail program");
+  reasons.push(reason('step.toClient'));
   return chooseMethod(action, own, true, reasons);
 }
+
+const encryptedWith = (method: Method): Reason =>
+  isSignMethod(method)
+    ? reason('step.encrypted', { method: methodName(method) })
+    : reason(method === 'pdf' ? 'step.encryptedPdf' : 'step.webmail');
 
 function chooseMethod(
   { methods, otherwise }: EncryptAction,
   recipient: RecipientFacts,
   toClient: boolean,
-  reasons: string[],
+  reasons: Reason[],
 ): EncryptionChoice {
   const { exactProfile } = recipient;
   const comesBack = recipient.comesBack === true && !exactProfile;
@@ -91,23 +98,23 @@ function chooseMethod(
     // PDF and webmail are for who has no gateway: this one opens everything else for its own people.
     if (comesBack && !isSignMethod(method) && methods.length > 1) continue;
     if (recipient.possible[method] && (method === 'smime' || !exactProfile)) {
-      reasons.push(`encrypted with ${method}`);
+      reasons.push(encryptedWith(method));
       // Whoever waits for a password goes on with a key that arrives meanwhile.
       if (!isSignMethod(method)) return i > 0 ? { method, preferred: methods.slice(0, i) } : { method };
       return { method, toClient };
     }
-    const why = recipient.impossibleBecause[method] || `the profile ${exactProfile} allows S/MIME only`;
-    reasons.push(`${method} not possible: ${why}`);
+    const cause =
+      recipient.impossibleBecause[method] ||
+      reason('cause.profileSmimeOnly', { profile: exactProfile ?? '' });
+    reasons.push(reason('step.methodUnavailable', { method: methodName(method), cause }));
   }
   if (comesBack && methods.some(isSignMethod)) {
-    reasons.push(
-      'another organisation of this gateway: it goes there without leaving the gateway, so without encryption',
-    );
+    reasons.push(reason('step.otherOrganisation'));
     return { method: null };
   }
-  reasons.push(`no encryption possible, the rule says: ${otherwise}`);
+  reasons.push(reason(`step.noEncryption.${otherwise}`));
   if (otherwise === 'clear' && exactProfile) {
-    reasons.push(`not in clear: the profile ${exactProfile} forbids it`);
+    reasons.push(reason('step.profileRequiresEncryption', { profile: exactProfile }));
     return { impossible: 'back-to-sender', waitsFor: methods, toClient };
   }
   return otherwise === 'clear' ? { method: null } : { impossible: otherwise, waitsFor: methods, toClient };

@@ -1,9 +1,11 @@
 /**
  * What a rule may ask about a mail and about one of its recipients, taken from one snapshot at one log position.
  */
+
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
 import type { CheckResults } from './mail-authentication.ts';
+import type { Reason } from './reasons.ts';
 
 export type Direction = 'outgoing' | 'incoming' | 'internal' | 'relay';
 /** What a signature is made with. */
@@ -78,7 +80,7 @@ export interface MailFacts {
   readonly sender: string | null;
   /** Whose mail it is, of ours: who signs it. Null: nobody's of ours; `whyNotOurs` says why (domain/mail/author.ts). */
   readonly author: string | null;
-  readonly whyNotOurs: string;
+  readonly whyNotOurs: Reason;
   /** A report of a mail system, not a reply or a receipt that has no envelope sender either. */
   readonly isBounce: boolean;
   readonly senderIsOurs: boolean;
@@ -110,7 +112,7 @@ export interface MailFacts {
 
 export interface ClientFacts {
   readonly possible: Readonly<Record<SignMethod, boolean>>;
-  readonly impossibleBecause: Readonly<Record<SignMethod, string>>;
+  readonly impossibleBecause: Readonly<Record<SignMethod, Reason>>;
 }
 
 /** Who reads the mail of an absent colleague. */
@@ -153,7 +155,7 @@ export interface RecipientFacts {
    */
   readonly possible: PerMethod<boolean>;
   /** Why a method is not possible, for the trace; empty when it is. */
-  readonly impossibleBecause: PerMethod<string>;
+  readonly impossibleBecause: PerMethod<Reason>;
   /** What the recipient's own mail program opens, the gateway having no private key for it; absent: nothing was asked. */
   readonly client?: ClientFacts;
   /** What of the mail reaches the recipient encrypted by somebody else: as it came, and opened with our keys. Absent: not known. */
@@ -169,7 +171,7 @@ export interface RecipientFacts {
   /** Absent: no. */
   readonly hasWebmailAccount?: boolean;
   /** What key servers said of the recipient, for the trace; absent: none was asked. */
-  readonly keySearch?: string;
+  readonly keySearch?: Reason;
   /** Absent: no lookup failed. */
   readonly failedLookups?: readonly FailedLookup[];
   /** An operator chose it for this partner; absent: the rules decide alone. */

@@ -4,9 +4,11 @@
  * An address of ours gets it as it lies here, behind the gateway. One outside gets it as the pass protects it, with keys of
  * its own; without an encryption it gets nothing that was opened here.
  */
+
 import type { Action, Pass } from './actions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import { addressesIn } from './others-named.ts';
+import { reason } from './reasons.ts';
 
 export interface Forwarding {
   readonly address: string;
@@ -15,8 +17,8 @@ export interface Forwarding {
   readonly recipient: RecipientFacts;
 }
 
-const UNKNOWN = 'nothing is known of this address';
-const NO_PASSWORD = 'a forwarded mail has no password of its own';
+const UNKNOWN = reason('cause.unknownAddress');
+const NO_PASSWORD = reason('cause.forwardedNoPassword');
 
 /** Whoever gets it by forwarding has no mailbox for its files. */
 const isForAll = ({ do: word }: Action): boolean => word !== 'linkFiles';

@@ -1,6 +1,8 @@
 /** Whether a copy leaves without its files, which then travel by webmail, with a link in their place. Pure. */
+
 import type { Action } from './actions.ts';
 import type { MailFacts, Method, RecipientFacts } from './facts.ts';
+import { type Reason, reason } from './reasons.ts';
 
 /** As mail programs count. */
 const MEGABYTE = 1_000_000;
@@ -19,7 +21,7 @@ export function chooseFiles(
   mail: MailFacts,
   recipient: RecipientFacts,
   goesTo: string,
-  reasons: string[],
+  reasons: Reason[],
 ): FilesChoice {
   if (!action || encryption === 'webmail') return TOGETHER;
   const { filesBytes = 0, sizeBytes, isSealed } = mail;
@@ -27,19 +29,20 @@ export function chooseFiles(
   if (!isLarge) return TOGETHER;
   const whyNot = whyTogether(mail, recipient, goesTo);
   if (whyNot !== '') {
-    reasons.push(`its files stay in the mail: ${whyNot}`);
+    reasons.push(reason('step.filesKept', { cause: whyNot }));
     return TOGETHER;
   }
   if (recipient.possible.webmail) {
-    reasons.push(`its files go by webmail: together above ${action.above} MB`);
+    reasons.push(reason('step.filesLinked', { megabytes: action.above }));
     return { areSeparate: true };
   }
-  reasons.push(`its files cannot go by webmail: ${recipient.impossibleBecause.webmail ?? 'there is none'}`);
+  const cause = recipient.impossibleBecause.webmail ?? reason('cause.noWebmailServer');
+  reasons.push(reason('step.filesNotLinked', { cause }));
   return action.otherwise === 'in-the-mail' ? TOGETHER : { impossible: action.otherwise };
 }
 
-function whyTogether({ isSealed }: MailFacts, recipient: RecipientFacts, goesTo: string): string {
-  if (isSealed) return 'its author signed or encrypted it';
-  if (recipient.isOurs || recipient.comesBack) return 'the recipient is one of ours';
-  return goesTo === recipient.address ? '' : 'a copy for somebody else';
+function whyTogether({ isSealed }: MailFacts, recipient: RecipientFacts, goesTo: string): Reason {
+  if (isSealed) return reason('cause.protectedBySender');
+  if (recipient.isOurs || recipient.comesBack) return reason('cause.internalRecipient');
+  return goesTo === recipient.address ? '' : reason('cause.redirectedCopy');
 }

@@ -2,9 +2,11 @@
  * Meeting requests have a setting of their own beside the rules: few calendars accept one that is encrypted, and some none that
  * is signed. It only takes protection away that a rule would give; what the sender demands by a command stays.
  */
+
 import type { Pass } from './actions.ts';
 import type { MailFacts } from './facts.ts';
 import { isKeyCommand } from './key-commands.ts';
+import { type Reason, reason } from './reasons.ts';
 
 export const MEETING_FORMS = ['encrypted', 'signed', 'untouched'] as const;
 export type MeetingForm = (typeof MEETING_FORMS)[number];
@@ -14,16 +16,16 @@ export function forMeeting(
   pass: Pass,
   { isCalendar, commands }: MailFacts,
   form: MeetingForm | undefined,
-  reasons: string[],
+  reasons: Reason[],
 ): Pass {
   if (!isCalendar || form === undefined || form === 'encrypted') return pass;
   const taken = form === 'signed' ? ['encrypt'] : ['encrypt', 'sign'];
   const actions = pass.actions.filter((action) => !taken.includes(action.do));
   if (actions.length === pass.actions.length) return pass;
   if ([...commands].some((word) => !isKeyCommand(word))) {
-    reasons.push('a meeting request, protected all the same: its sender gave a command');
+    reasons.push(reason('step.meetingCommand'));
     return pass;
   }
-  reasons.push(`a meeting request, by the setting for them: ${form}`);
+  reasons.push(reason(`step.meeting.${form}`));
   return { ...pass, actions: actions.length > 0 ? actions : [{ do: 'nothing' }] };
 }

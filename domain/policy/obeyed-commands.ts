@@ -2,10 +2,12 @@
  * Subject commands add protection and never take it away: where a mail would leave unencrypted only because of one, the rules are
  * asked as if it gave none. A rule book may allow it. Pure.
  */
+
 import type { CompiledRuleBook } from './compile.ts';
 import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
 import type { RecipientPlan } from './plan.ts';
 import { planInDoubt } from './plan-in-doubt.ts';
+import { reason } from './reasons.ts';
 
 type Others = ReadonlyMap<string, RecipientFacts>;
 
@@ -23,8 +25,8 @@ export function planObeying(
   const without = planInDoubt(book, withoutCommands(mail), recipient, past, others);
   // No rule is no demand: then the command is what lets the mail pass at all.
   if (without.rule === null || leavesOpen(without, mail, recipient)) return plan;
-  const reason = `commands in the subject not obeyed: the rule '${plan.rule}' would take away the protection`;
-  return { ...without, ignoresCommands: true, reasons: [...without.reasons, reason] };
+  const ignored = reason('step.commandsIgnored', { rule: plan.rule ?? '' });
+  return { ...without, ignoresCommands: true, reasons: [...without.reasons, ignored] };
 }
 
 const NONE: ReadonlySet<string> = new Set();

@@ -4,10 +4,12 @@
  * A deputy gets what the absent one would read, protected for the deputy. Whatever stands against it, nothing is lost: the
  * absent one gets the mail then.
  */
+
 import type { CompiledRuleBook } from './compile.ts';
 import type { DeputyFacts, MailFacts, RecipientFacts } from './facts.ts';
 import type { Copy, RecipientPlan } from './plan.ts';
 import { planInDoubt } from './plan-in-doubt.ts';
+import { type Reason, reason } from './reasons.ts';
 
 export interface DeputyView {
   readonly book: CompiledRuleBook;
@@ -26,12 +28,12 @@ export function planDeputies(plan: RecipientPlan, view: DeputyView): RecipientPl
   const reasons = [...plan.reasons];
   const copies: Copy[] = [];
   for (const deputy of readers) {
-    const done = copiesFor(deputy, view);
-    if (typeof done === 'string') reasons.push(`no copy for the deputy ${deputy.address}: ${done}`);
-    else {
-      reasons.push(`a copy for the deputy ${deputy.address}`);
-      copies.push(...done);
-    }
+    const { address } = deputy;
+    const result = copiesFor(deputy, view);
+    if (Array.isArray(result)) {
+      reasons.push(reason('step.delegateCopy', { address }));
+      copies.push(...result);
+    } else reasons.push(reason('step.noDelegateCopy', { address, cause: result }));
   }
   const kept = alone && copies.length > 0 ? plan.copies.filter((copy) => !isOwn(copy)) : plan.copies;
   return { ...plan, copies: [...kept, ...copies], reasons };
@@ -41,18 +43,19 @@ export function planDeputies(plan: RecipientPlan, view: DeputyView): RecipientPl
 function copiesFor(
   deputy: DeputyFacts,
   { book, mail, recipient, past, others }: DeputyView,
-): Copy[] | string {
-  if (!deputy.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity))) return 'it is private';
-  if (deputy.isAddressed) return 'it is addressed to the deputy as well';
+): Copy[] | Reason {
+  if (!deputy.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity)))
+    return reason('cause.private');
+  if (deputy.isAddressed) return reason('cause.delegateIsRecipient');
   const { possible, impossibleBecause, client } = deputy;
   const { absent: _, client: __, ...same } = recipient;
   const read: RecipientFacts = { ...same, possible, impossibleBecause, ...(client && { client }) };
   const own = planInDoubt(book, mail, read, past, others);
-  if (own.end.kind !== 'delivered') return 'it cannot be encrypted for the deputy';
+  if (own.end.kind !== 'delivered') return reason('cause.noDelegateKey');
   const copies = own.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
   const { asItCame, opened } = recipient.closed ?? { asItCame: false, opened: false };
   const open = copies.filter(({ untouched, decrypt }) => !(decrypt && !untouched ? opened : asItCame));
-  if (open.length === 0) return 'only the absent one can open it';
+  if (open.length === 0) return reason('cause.onlyRecipientDecrypts');
   return open.map((copy) => ({ ...copy, deliverTo: deputy.address, deputyFor: recipient.address }));
 }
 

@@ -5,15 +5,12 @@
  * does not matter. Otherwise the message waits (node/mail/protect/pipeline/plan/pending-lookups.ts), and then follows the plan without the
  * key, with one exception: it is bounced instead of being sent unencrypted.
  */
+
 import type { FailedLookup, MailFacts, RecipientFacts } from './facts.ts';
 import { bounceOrHold, type Copy, type RecipientPlan } from './plan.ts';
 import { effectOf } from './plan-in-doubt.ts';
+import { joinReasons, reason, uniqueReasons } from './reasons.ts';
 import { protectsAsWell } from './stricter-plan.ts';
-
-const FAILED: Readonly<Record<FailedLookup['failure'], string>> = {
-  'key-lookup-failed': 'key lookup failed',
-  'revocation-unknown': 'revocation check failed',
-};
 
 /** Of a recipient and of the delegates who read the message instead. */
 export const failedLookupsOf = ({ failedLookups = [], absent }: RecipientFacts): readonly FailedLookup[] =>
@@ -45,8 +42,8 @@ export function planFailedLookup(
   const [first] = failed;
   if (!first || effectOf(plan) === effectOf(withKeys)) return plan;
   if (plan.end.kind === 'delivered' && protectsAsWell(plan, withKeys)) return plan;
-  const whys = [...new Set(failed.map(({ failure, why }) => `${FAILED[failure]}: ${why}`))];
-  const waiting = { ...plan, awaitsLookup: whys.join('; '), reasons: [...plan.reasons, ...whys] };
+  const causes = uniqueReasons(failed.map(({ failure, why }) => reason(`step.${failure}`, { cause: why })));
+  const waiting = { ...plan, awaitsLookup: joinReasons(causes), reasons: [...plan.reasons, ...causes] };
   const end = bounceOrHold(mail, first.failure, '');
   const isExposed = (copy: Copy): boolean =>
     isUnencrypted(copy) &&
@@ -58,13 +55,13 @@ export function planFailedLookup(
   if (first.allowsUnencrypted)
     return {
       ...waiting,
-      reasons: [...waiting.reasons, 'sent unencrypted after a failed lookup, as configured'],
+      reasons: [...waiting.reasons, reason('step.sentAfterFailedLookup')],
     };
   return {
     ...waiting,
     copies: [],
     end,
-    reasons: [...waiting.reasons, 'not sent unencrypted: a key may exist'],
+    reasons: [...waiting.reasons, reason('step.keyMayExist')],
   };
 }
 

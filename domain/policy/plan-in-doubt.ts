@@ -12,6 +12,7 @@ import type { CompiledRule, CompiledRuleBook } from './compile.ts';
 import { personOf } from './conditions-about-directory.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import { planRecipient, type RecipientPlan, UNPROTECTED } from './plan.ts';
+import { formatReason, type Reason, reason } from './reasons.ts';
 import { factsText } from './recorded-facts.ts';
 import { mayBeInDoubt, rulesInDoubt } from './rules-in-doubt.ts';
 import { protectsAsWell } from './stricter-plan.ts';
@@ -37,34 +38,45 @@ export function planInDoubt(
   if (!endsSurely) plans.push(planBy([]));
   const [first, ...rest] = plans;
   if (first && rest.every((other) => effectOf(other) === effectOf(first))) return first;
-  const names = rules.map(({ rule }) => `'${rule.name}'`).join(', ');
-  if (!unknown) return strictestForUnknownFiles(plans, `${names}${endsSurely ? '' : ', or no rule'}`);
-  const why = `the directory ${unknown.directory} has not said what a rule asks about the ${[...sides].join(' and the ')}`;
-  const doubt = `${why}: it may be ${names}${endsSurely ? '' : ', or no rule'}`;
+  const candidates = [
+    ...rules.map(({ rule }) => `'${rule.name}'`),
+    ...(endsSurely ? [] : [reason('step.orNoRule')]),
+  ];
+  if (!unknown) return strictestForUnknownFiles(plans, candidates);
+  const whose = sides.size > 1 ? 'both' : sides.has('sender') ? 'sender' : 'recipient';
+  const cause = reason(`cause.directory.${whose}`, { directory: unknown.directory });
+  const doubt = { cause, rules: candidates };
+  const why = formatReason(cause);
   const inDoubt = { waitMs: unknown.waitMs, why };
   const strictest = plans.find((one) => plans.every((other) => one === other || protectsAsWell(one, other)));
   if (strictest && unknown.otherwise === 'strictest')
-    return { ...strictest, inDoubt, reasons: [...strictest.reasons, `${doubt}; this one protects most`] };
+    return { ...strictest, inDoubt, reasons: [...strictest.reasons, reason('step.strictest', doubt)] };
   return {
     recipient: recipient.address,
     rule: null,
     copies: [],
     end: { kind: 'hold', reason: `${PERSON_UNKNOWN}: ${why}` },
     inDoubt,
-    reasons: [...(first?.reasons.slice(0, 1) ?? []), doubt],
+    reasons: [...(first?.reasons.slice(0, 1) ?? []), reason('step.undecided', doubt)],
   };
 }
 
 /** `plans`: at least two, the first of them by a rule that may or may not match. */
-function strictestForUnknownFiles(plans: readonly RecipientPlan[], candidates: string): RecipientPlan {
-  const doubt = `${CONTENT_UNKNOWN}: it may be ${candidates}`;
+function strictestForUnknownFiles(plans: readonly RecipientPlan[], rules: readonly Reason[]): RecipientPlan {
+  const doubt = { cause: reason('cause.opaqueAttachments'), rules };
   const strictestBy = (demands: (plan: RecipientPlan) => RecipientPlan): RecipientPlan | undefined =>
     plans.find((one) => plans.every((other) => one === other || protectsAsWell(one, demands(other))));
   const strictest = strictestBy((plan) => plan) ?? strictestBy(withoutClearSignatures);
-  if (strictest) return { ...strictest, reasons: [...strictest.reasons, `${doubt}; this one protects most`] };
+  if (strictest) return { ...strictest, reasons: [...strictest.reasons, reason('step.strictest', doubt)] };
   const { recipient, rule, reasons } = plans[0]!;
   const end = { kind: 'hold', reason: CONTENT_UNKNOWN, byRule: true } as const;
-  return { recipient, rule, copies: [], end, reasons: [...reasons.slice(0, 1), doubt] };
+  return {
+    recipient,
+    rule,
+    copies: [],
+    end,
+    reasons: [...reasons.slice(0, 1), reason('step.undecided', doubt)],
+  };
 }
 
 const CONTENT_UNKNOWN = 'the attachments cannot be inspected';

@@ -5,9 +5,11 @@
  * that must not be changed, and in place of one that has to wait or go back since the partner has no key yet: an answer to
  * it brings that key.
  */
+
 import type { MailFacts, RecipientFacts, SignMethod } from './facts.ts';
 import { keysAskedFor } from './key-commands.ts';
 import type { Copy, RecipientPlan } from './plan.ts';
+import { methodName, reason } from './reasons.ts';
 
 export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: RecipientFacts): RecipientPlan {
   const ordered = recipient.isOurs ? [] : keysAskedFor(mail.commands);
@@ -17,12 +19,12 @@ export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: Recipi
   const reasons = [...plan.reasons];
   const bare = { ...plan, reasons, copies: plan.copies.map(withoutKeys) };
   if (mail.author === null) {
-    reasons.push(`no keys go along: ${mail.whyNotOurs}`);
+    reasons.push(reason('step.keysNotAttached', { cause: mail.whyNotOurs }));
     return bare;
   }
-  const names = kinds.join(', ');
+  const methods = kinds.map(methodName);
   const apart = (): RecipientPlan => {
-    reasons.push(`keys go in a mail of their own: ${names}`);
+    reasons.push(reason('step.keysSeparate', { methods }));
     return { ...bare, keysApart: kinds };
   };
   if (plan.end.kind !== 'delivered') return lacksKey(plan.end) ? sentInstead(apart()) : bare;
@@ -33,7 +35,7 @@ export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: Recipi
     return keys ? { ...copy, keys } : copy;
   });
   if (!copies.some((copy) => copy.keys)) return plan.copies.some(isFor) ? apart() : bare;
-  reasons.push(`keys go along: ${names}`);
+  reasons.push(reason('step.keysAttached', { methods }));
   return { ...bare, copies };
 }
 

@@ -1,5 +1,7 @@
 /** The partner's own copy of an answer given in the portal: a PDF, whatever the rules are (SpoolHeader.portalCopy). */
+
 import { type Copy, type RecipientPlan, UNPROTECTED } from './plan.ts';
+import { reason } from './reasons.ts';
 
 export function planPortalCopy(recipient: string): RecipientPlan {
   const copy: Copy = {
@@ -11,6 +13,6 @@ export function planPortalCopy(recipient: string): RecipientPlan {
     protection: { ...UNPROTECTED, encrypt: 'pdf' },
     headerEdits: [],
   };
-  const reasons = ['copy of an answer given in the portal'];
+  const reasons = [reason('step.portalCopy')];
   return { recipient, rule: null, copies: [copy], end: { kind: 'delivered' }, reasons };
 }

@@ -1,6 +1,7 @@
 /**
  * Decides for one recipient: which rule, which copies leave, how each is protected, or why none does. Pure.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { type Action, isMoved, type Pass } from './actions.ts';
@@ -13,6 +14,7 @@ import { type Forwarding, forwardingsOf } from './forward.ts';
 import { type HeaderEdit, headerEditOf } from './header-edit.ts';
 import { chooseFiles } from './large-files.ts';
 import { forMeeting } from './meeting-requests.ts';
+import { methodName, type Reason, reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
 import { asksOf, type RuleAsks } from './rule-asks.ts';
 
@@ -87,11 +89,11 @@ export interface RecipientPlan {
   /** A directory has not said what a rule asks about a person (plan-in-doubt.ts): at first the mail waits for it. */
   readonly inDoubt?: { readonly waitMs: number; readonly why: string };
   /** The plan depends on a lookup that failed (plan-failed-lookup.ts), and applies only after a wait: the reason. */
-  readonly awaitsLookup?: string;
+  readonly awaitsLookup?: Reason;
   /** The rules were asked as if the subject gave no commands (obeyed-commands.ts). */
   readonly ignoresCommands?: true;
-  /** In words, in order, for the trace. */
-  readonly reasons: readonly string[];
+  /** The steps of the decision, in order, for the trace. */
+  readonly reasons: readonly Reason[];
 }
 
 export const UNPROTECTED: Protection = { sign: null, signForm: 'clear', encrypt: null, headers: 'copied' };
@@ -104,10 +106,10 @@ export function planRecipient(
   past: readonly string[] = [],
   others: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
-  const reasons: string[] = [];
+  const reasons: Reason[] = [];
   let asks: RuleAsks | null = null;
   const direction = directionOf(mail.zone, recipient.isOurs);
-  reasons.push(`direction: ${direction}`);
+  reasons.push(reason(`step.direction.${direction}`));
   const plan = (rule: string | null, copies: Copy[], end: RecipientPlan['end']): RecipientPlan => ({
     recipient: recipient.address,
     rule,
@@ -117,20 +119,20 @@ export function planRecipient(
     reasons,
   });
   if (direction === 'relay') {
-    reasons.push('from outside to outside: not ours to pass on');
+    reasons.push(reason('step.relayDenied'));
     return plan(null, [], { kind: 'hold', reason: 'relay from outside' });
   }
-  for (const rule of past) reasons.push(`released past the rule: ${rule}`);
+  for (const rule of past) reasons.push(reason('step.released', { rule }));
   const chosen = chooseRule(book, mail, recipient, past);
   if (!chosen) {
-    reasons.push('no rule matches');
+    reasons.push(reason('step.noRule'));
     // Who let it pass wanted it to leave, and nothing says how: not in clear, and not back to its sender.
     if (past.length > 0) return plan(null, [], { kind: 'hold', reason: 'no other rule matches' });
     return plan(null, [], bounceOrHold(mail, 'no-rule-matches', ''));
   }
   const name = chosen.rule.name;
-  reasons.push(`rule: ${name}`);
-  if (recipient.keySearch) reasons.push(`looked for a key: ${recipient.keySearch}`);
+  reasons.push(reason('step.rule', { rule: name }));
+  if (recipient.keySearch) reasons.push(reason('step.keyLookup', { results: recipient.keySearch }));
   asks = asksOf(chosen.rule, mail, recipient, reasons);
   const copies: Copy[] = [];
   for (const written of chosen.rule.passes) {
@@ -166,9 +168,9 @@ function explained(
   return commandsIn(when).some(isTypo) ? { ...end, failure: 'mistyped-command' } : end;
 }
 
-function performForwarding(forwarding: Forwarding, reasons: string[]): PassEnd {
+function performForwarding(forwarding: Forwarding, reasons: Reason[]): PassEnd {
   const { address, pass, mail, recipient } = forwarding;
-  reasons.push(`forwarded to ${address}`);
+  reasons.push(reason('step.forwarded', { address }));
   const done = performPass(pass, mail, recipient, reasons);
   if ('copy' in done) {
     const { decrypt, protection } = done.copy;
@@ -188,7 +190,7 @@ export function bounceOrHold(mail: MailFacts, failure: FailureName, text: string
 
 type PassEnd = { copy: Copy } | { end: RecipientPlan['end'] };
 
-function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, reasons: string[]): PassEnd {
+function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, reasons: Reason[]): PassEnd {
   const find = <W extends Action['do']>(word: W): Extract<Action, { do: W }> | undefined =>
     pass.actions.find((a): a is Extract<Action, { do: W }> => a.do === word);
   const hold = find('hold');
@@ -199,7 +201,7 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
   const deliverTo = pass.deliverTo ?? recipient.address;
   const headerEdits = pass.actions.flatMap(headerEditOf);
   if (find('nothing')) {
-    reasons.push('passed on as it is');
+    reasons.push(reason('step.unchanged'));
     const none = { untouched: true, decrypt: false, verify: null, protection: UNPROTECTED, headerEdits };
     return { copy: { deliverTo, ...none } };
   }
@@ -210,14 +212,12 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
   const signature = chooseSignature(find('sign'), encryption.method, mail, reasons);
   if ('end' in signature) return signature;
   const { form } = recipient;
-  if (form?.signForm && signature.method) reasons.push(`profile of the partner: signature ${form.signForm}`);
-  if (form?.headers && encryption.method) reasons.push('profile of the partner: subject hidden');
+  if (form?.signForm && signature.method) reasons.push(reason(`step.profileSignature.${form.signForm}`));
+  if (form?.headers && encryption.method) reasons.push(reason('step.profileHidesSubject'));
   const verify = find('verify');
   const attachKeys = find('attachKeys');
   if (mail.isCalendar && (encryption.method ?? signature.method) !== null)
-    reasons.push(
-      'a meeting request: many calendars cannot accept it signed or encrypted (docs/guides/rules.md)',
-    );
+    reasons.push(reason('step.meetingWarning'));
   return {
     copy: {
       deliverTo,
@@ -257,52 +257,54 @@ function withoutKey(
   const missing = 'recipient-key-missing';
   const end = bounceOrHold(mail, missing, '');
   if (impossible === 'back-to-sender' && end.kind !== 'hold') return end;
-  const reason = impossible === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
-  return { kind: 'hold', reason: toClient ? reason.replace(missing, CLIENT_KEY_MISSING) : reason, waitsFor };
+  const held = impossible === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
+  return { kind: 'hold', reason: toClient ? held.replace(missing, CLIENT_KEY_MISSING) : held, waitsFor };
 }
+
+const notSigned = (cause: Reason): Reason => reason('step.notSigned', { cause });
 
 function chooseSignature(
   action: Extract<Action, { do: 'sign' }> | undefined,
   encryption: Method | null,
   mail: MailFacts,
-  reasons: string[],
+  reasons: Reason[],
 ): SignatureChoice | { end: RecipientPlan['end'] } {
   if (!action) return { method: null };
   if (encryption === 'webmail') {
-    reasons.push('not signed: the mailbox shows who wrote it');
+    reasons.push(notSigned(reason('cause.webmailShowsSender')));
     return { method: null };
   }
   // A PDF shows the text and does not hold the sender's signature.
   if (mail.isSigned && encryption !== 'pdf') {
-    reasons.push('already signed by the sender: not signed twice');
+    reasons.push(reason('step.alreadySigned'));
     return { method: null };
   }
   // Clients recognise OpenPGP only as the outermost layer, and a signature around ciphertext proves nothing about the text.
   if (mail.isOpenPgpMessage && encryption === null) {
-    reasons.push('not signed: the sender encrypted it with OpenPGP');
+    reasons.push(notSigned(reason('cause.openPgpEncrypted')));
     return { method: null };
   }
   // Inside is proven by the connection, and a signature is given to our own addresses only.
   if (mail.zone !== 'inside' && mail.sender !== null) {
-    reasons.push('not signed: it does not come from inside');
+    reasons.push(notSigned(reason('cause.notFromInside')));
     return { end: bounceOrHold(mail, 'sender-not-ours', '') };
   }
   // A mail that one of ours only passes on goes on as its writer's.
   if (mail.author === null) {
-    reasons.push(`not signed: ${mail.whyNotOurs}`);
+    reasons.push(notSigned(mail.whyNotOurs));
     return { method: null };
   }
   const encrypts = encryption === 'pdf' ? null : encryption;
   const method = encrypts ?? action.method ?? 'smime';
-  const what = encryption === 'pdf' ? 'its carrier signed' : 'signed';
-  reasons.push(`${what} with ${method} as ${signerNames(mail.author, action.as)}`);
+  const code = encryption === 'pdf' ? 'step.coverSigned' : 'step.signed';
+  reasons.push(reason(code, { method: methodName(method), signer: signerNames(mail.author, action.as) }));
   const chosen = { method, ...(action.as && { signAs: action.as }) };
   if (action.timeStamp === undefined) return chosen;
   if (method === 'openpgp') {
-    reasons.push('no time stamp: only S/MIME has them');
+    reasons.push(reason('step.timestampUnsupported'));
     return chosen;
   }
-  reasons.push(`time stamp: ${action.timeStamp}`);
+  reasons.push(reason(`step.timestamp.${action.timeStamp}`));
   return { ...chosen, timeStamp: action.timeStamp };
 }
 

@@ -2,6 +2,7 @@
 
 import type { MailFacts, RecipientFacts, SignMethod } from './facts.ts';
 import { addressesIn } from './others-named.ts';
+import { type Reason, reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
 
 export interface RuleAsks {
@@ -19,7 +20,7 @@ export function asksOf(
   { passes }: Rule,
   mail: MailFacts,
   recipient: RecipientFacts,
-  reasons: string[],
+  reasons: Reason[],
 ): RuleAsks | null {
   const actions = passes.flatMap((pass) => pass.actions);
   const acknowledge = actions.some((action) => action.do === 'acknowledge');
@@ -27,18 +28,17 @@ export function asksOf(
   const makeKeys = actions.flatMap((action) => {
     if (action.do !== 'makeKeys') return [];
     const address = action.for === 'sender' ? mail.author : recipient.isOurs ? recipient.address : null;
-    const who = action.for === 'sender' ? 'the sender' : recipient.address;
-    reasons.push(
-      address === null ? `no keys for ${who}: not one of ours` : `keys for ${address}, if missing`,
-    );
+    if (address !== null) reasons.push(reason('step.generateKeys', { address }));
+    else if (action.for === 'sender') reasons.push(reason('step.noKeysForSender'));
+    else reasons.push(reason('step.noKeysForRecipient', { address: recipient.address }));
     return address === null ? [] : [{ address, kinds: action.kinds }];
   });
   const encrypts = actions.filter((action) => action.do === 'encrypt');
   const hidesSubject =
     encrypts.some(({ headers }) => headers === 'hidden') ||
     (encrypts.length > 0 && recipient.form?.headers === 'hidden');
-  if (acknowledge) reasons.push('its sender is told what became of it');
-  if (alertTo.length > 0) reasons.push(`alert to ${alertTo.join(', ')}`);
+  if (acknowledge) reasons.push(reason('step.acknowledged'));
+  if (alertTo.length > 0) reasons.push(reason('step.alerted', { addresses: alertTo }));
   if (!acknowledge && !hidesSubject && alertTo.length + makeKeys.length === 0) return null;
   return { acknowledge, alertTo, makeKeys, hidesSubject };
 }

@@ -6,6 +6,7 @@
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
+import { type Reason, reason } from '#domain/policy/reasons.ts';
 import type { PdfInvitation } from './pdf-invitation.ts';
 import { type PdfPair, passwordInForce } from './pdf-pair.ts';
 
@@ -13,7 +14,7 @@ export interface PdfFacts {
   /** A password of the pair is in force. */
   readonly hasPassword: boolean;
   /** Why no PDF can be made; empty when one can. */
-  readonly whyNot: string;
+  readonly whyNot: Reason;
 }
 
 export interface PdfQuestion {
@@ -32,12 +33,12 @@ export function pdfFactsOf(question: PdfQuestion): PdfFacts {
   return { hasPassword, whyNot: whyNot(question, hasPassword) };
 }
 
-function whyNot(question: PdfQuestion, hasPassword: boolean): string {
+function whyNot(question: PdfQuestion, hasPassword: boolean): Reason {
   const { sender, senderIsOurs, zone, invitation, receivedAt } = question;
-  if (sender === null) return 'the mail has no sender who could know the password';
+  if (sender === null) return reason('cause.noSenderForPassword');
   // Inside is proven by the connection; a password is told to our own people only.
-  if (zone !== 'inside' || !senderIsOurs) return 'the sender is not one of ours';
+  if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
   const ended = invitation.status === 'expired' ? (invitation.endedAt ?? 0) : 0;
-  if (!hasPassword && receivedAt <= ended) return 'the partner did not register in time';
+  if (!hasPassword && receivedAt <= ended) return reason('cause.notRegistered');
   return '';
 }

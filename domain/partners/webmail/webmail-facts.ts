@@ -2,13 +2,14 @@
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
+import { type Reason, reason } from '#domain/policy/reasons.ts';
 import type { WebmailAccount } from './webmail-account.ts';
 import type { WebmailPolicy } from './webmail-policy.ts';
 
 export interface WebmailFacts {
   readonly hasAccount: boolean;
   /** Why it cannot; empty when it can. */
-  readonly whyNot: string;
+  readonly whyNot: Reason;
 }
 
 export function webmailFactsOf(question: {
@@ -32,13 +33,13 @@ function whyNot({
   servers,
   account: { closed },
   receivedAt,
-}: Parameters<typeof webmailFactsOf>[0]): string {
-  if (servers === 0) return 'there is no webmail server';
-  if (policy.url === null) return 'the address of the webmail is not set';
-  if (sender === null) return 'the mail has no sender who could know the password';
+}: Parameters<typeof webmailFactsOf>[0]): Reason {
+  if (servers === 0) return reason('cause.noWebmailServer');
+  if (policy.url === null) return reason('cause.noWebmailUrl');
+  if (sender === null) return reason('cause.noSenderForPassword');
   // Inside is proven by the connection: only our own people make accounts.
-  if (zone !== 'inside' || !senderIsOurs) return 'the sender is not one of ours';
+  if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
   // What waited for the partner goes back, or by another method; a later mail invites anew.
   const ended = closed?.by === 'gateway' ? closed.at : 0;
-  return receivedAt <= ended ? 'the partner did not register in time' : '';
+  return receivedAt <= ended ? reason('cause.notRegistered') : '';
 }

@@ -4,18 +4,21 @@
  * An answer is remembered for ASKED_MS. A server that fails gets no requests for a minute, or as its `Retry-After` says; until
  * then every lookup reports that failure at once. An answer that comes too late for its message is kept for the next attempt.
  */
-import { createHash } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type KeySource, sourcesFor } from '#domain/pki/partners/key-search.ts';
-import type { SignMethod } from '#domain/policy/facts.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { retryTime } from '#node/platform/fetch/retry-after.ts';
-import { within } from '#node/platform/fetch/within.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import { nothing, type SourceAnswer } from './lookup-result.ts';
 import { askSource, isKeyServer } from './sources.ts';
+import { createHash } from 'node:crypto';
+import { joinReasons, reason, type Reason } from '#domain/policy/reasons.ts';
+import { nothing, type SourceAnswer } from './lookup-result.ts';
+import { retryTime } from '#node/platform/fetch/retry-after.ts';
+import { setTimeout as wait } from 'node:timers/promises';
+import { sourcesFor, type KeySource } from '#domain/pki/partners/key-search.ts';
+import { type FetchPort } from '#node/platform/fetch/port.ts';
+import { type KeysPort } from '#node/pki/keys/port.ts';
+import { type Message } from '#domain/kernel/text/message.ts';
+import { type ReadModels } from '#projections/read-models.ts';
+import { type SignMethod } from '#domain/policy/facts.ts';
+import { within } from '#node/platform/fetch/within.ts';
 
 const ASKED_MS = 3_600_000; // A partner who is told to publish his key is written to again within the hour.
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.
@@ -28,15 +31,13 @@ const ENTRIES_MAX = 50_000; // Addresses of a busy hour; an entry is some hundre
 
 type Failure = Exclude<SourceAnswer, { kind: 'answered' }>;
 
-const HAS_KEY = 'has a key';
-
 interface Asked {
   /** Until then nobody asks again, and an answer that was not used serves. */
   untilMs: number;
   /** In progress, failed, or not used yet. */
   answer: Promise<SourceAnswer> | null;
   /** In words, for the trace. */
-  said: string;
+  said: Message;
   /** Of the keys that a mail has had already: the same again are no news. */
   seen: string;
 }
@@ -69,7 +70,7 @@ export interface PartnerKeySearch {
   /** What was found is recorded, or was of no use. */
   used(source: string, address: string): void;
   /** What was said about this address lately; empty: nobody was asked. */
-  saidOf(address: string): string;
+  saidOf(address: string): Reason;
   /** For a mail that waits: asks whoever is to be asked again; true when there is something to look at. */
   hasNews(address: string, methods: readonly SignMethod[]): Promise<boolean>;
 }
@@ -140,7 +141,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     const before = asked.get(key);
     if (before && before.untilMs > nowMs()) return before;
     const answer = request(source, address).then((said) => {
-      entry.said = wordsFor(said);
+      entry.said = describeAnswer(source.name, said);
       if (said.kind !== 'answered') entry.untilMs = retryTime(nowMs(), said.retryAtMs);
       else if (said.incomplete) entry.untilMs = retryTime(nowMs());
       else entry.untilMs = nowMs() + (said.note ? NO_DIRECTORY_MS : ASKED_MS);
@@ -150,7 +151,7 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     const entry: Asked = {
       untilMs: nowMs() + ASKED_MS,
       answer,
-      said: 'no answer yet',
+      said: reason('lookup.pending', { source: source.name }),
       seen: before?.seen ?? '',
     };
     remember(asked, key, entry);
@@ -209,16 +210,11 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     used(name, recipient) {
       const entry = asked.get(keyOf(name, known(recipient)));
       // Not a failure or a new request that has taken the place of the answer meanwhile.
-      if (entry?.said === HAS_KEY) entry.answer = null;
+      if (entry?.said.code === 'lookup.found') entry.answer = null;
     },
     saidOf(recipient) {
       const address = known(recipient);
-      return search()
-        .sources.flatMap(({ name }) => {
-          const said = asked.get(keyOf(name, address))?.said;
-          return said === undefined ? [] : [`${name}: ${said}`];
-        })
-        .join('; ');
+      return joinReasons(search().sources.flatMap(({ name }) => asked.get(keyOf(name, address))?.said ?? []));
     },
     async hasNews(recipient, methods) {
       const address = known(recipient);
@@ -254,8 +250,11 @@ function digestOf(answer: SourceAnswer): string {
 
 const isComplete = (answer: SourceAnswer): boolean => answer.kind === 'answered' && !answer.incomplete;
 
-function wordsFor(answer: SourceAnswer): string {
-  if (answer.kind !== 'answered') return `no answer (${answer.why})`;
-  if (answer.incomplete) return `incomplete answer (${answer.incomplete})`;
-  return hasKeys(answer) ? HAS_KEY : `knows none${answer.note ? ` (${answer.note})` : ''}`;
+function describeAnswer(source: string, answer: SourceAnswer): Message {
+  if (answer.kind !== 'answered') return reason('lookup.failed', { source, detail: answer.why });
+  if (answer.incomplete) return reason('lookup.incomplete', { source, detail: answer.incomplete });
+  if (hasKeys(answer)) return reason('lookup.found', { source });
+  return answer.note
+    ? reason('lookup.notFoundBecause', { source, detail: answer.note })
+    : reason('lookup.notFound', { source });
 }

@@ -3,7 +3,9 @@
  * assigned for this address, or a certificate that a directory of the company has for the person, and whose private key the gateway
  * does not hold. One that only came with a mail does not count: nobody here knows whether its owner still has it.
  */
+
 import type { ClientKeys } from '#domain/mail/classify.ts';
+import { reason } from '#domain/policy/reasons.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
@@ -11,7 +13,7 @@ import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { encryptionCertificate, encryptionKey, type Judge } from './encryption-keys.ts';
 
-const NOBODY_SAID = 'no key of their own mail program known';
+const NO_CLIENT_KEY = reason('cause.noClientKey');
 
 /** First those of the address itself: what looks like a tag may be a part of another person's name. */
 export async function clientKeysOf(
@@ -36,9 +38,9 @@ async function keysOf(
   const certificate =
     certificates.length > 0
       ? await encryptionCertificate(certificates, judge, nowMs)
-      : { found: null, why: NOBODY_SAID };
+      : { found: null, why: NO_CLIENT_KEY };
   const keys = clientOpenPgpKeys(models, names, assigned);
-  const openPgp = keys.length > 0 ? encryptionKey(keys, nowMs) : { found: null, why: NOBODY_SAID };
+  const openPgp = keys.length > 0 ? encryptionKey(keys, nowMs) : { found: null, why: NO_CLIENT_KEY };
   return {
     certificate: certificate.found,
     whyNoCertificate: certificate.why,

@@ -4,6 +4,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Candidate, chooseCandidate } from '#domain/pki/certificates/certificate-selection.ts';
 import { prefersPostQuantum } from '#domain/pki/partners/partner.ts';
 import type { FailedLookup } from '#domain/policy/facts.ts';
+import { type Reason, reason, reasonList, uniqueReasons } from '#domain/policy/reasons.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
 import { type CertificateJudge, LookupFailed } from '#node/pki/validation/port.ts';
@@ -14,7 +15,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 export interface Found {
   readonly found: Uint8Array | null;
-  readonly why: string;
+  readonly why: Reason;
   /** Set if a certificate may be usable but could not be validated. */
   readonly unchecked?: FailedLookup | undefined;
 }
@@ -31,15 +32,15 @@ async function firstFound(
 ): Promise<Found> {
   const all = models.reach.namesOf(address);
   const names = hasKeyOfItsOwn(models, address, nowMs) ? all.slice(0, 1) : all;
-  const whys = new Set<string>();
+  const whys: Reason[] = [];
   let unchecked: FailedLookup | undefined;
   for (const [index, name] of names.entries()) {
     const found = await find(name, models.reach.keysFor(name, index === all.length - 1));
     if (found.found) return found;
-    whys.add(found.why);
+    whys.push(found.why);
     unchecked ??= found.unchecked;
   }
-  return { found: null, why: [...whys].join(', '), ...(unchecked !== undefined && { unchecked }) };
+  return { found: null, why: reasonList(uniqueReasons(whys)), ...(unchecked !== undefined && { unchecked }) };
 }
 
 function hasKeyOfItsOwn({ certificates, partnerKeys }: ReadModels, address: string, nowMs: number): boolean {
@@ -103,7 +104,7 @@ export async function encryptionCertificate(
   judge: Judge,
   nowMs: number,
 ): Promise<Found> {
-  if (known.length === 0) return { found: null, why: 'no certificate known' };
+  if (known.length === 0) return { found: null, why: reason('cause.noCertificate') };
   const good = new Set<string>();
   const unknown = new Map<string, FailedLookup>();
   const candidates: (Candidate & { certificate: KnownCertificate })[] = [];
@@ -126,11 +127,11 @@ export async function encryptionCertificate(
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.certificate.facts.der), why: '' };
   const isUnchecked = ({ candidate, why }: (typeof choice.unfit)[number]): boolean =>
     why === 'not-trusted' && unknown.has(candidate.id);
-  const whys = choice.unfit.map(
-    (u) => `${u.candidate.id.slice(0, 16)} ${isUnchecked(u) ? 'unchecked' : u.why}`,
+  const whys = choice.unfit.map((u) =>
+    reason(`unusable.${isUnchecked(u) ? 'unchecked' : u.why}`, { id: u.candidate.id.slice(0, 16) }),
   );
   const first = choice.unfit.find(isUnchecked);
-  return { found: null, why: whys.join(', '), ...(first && { unchecked: unknown.get(first.candidate.id) }) };
+  return { found: null, why: reasonList(whys), ...(first && { unchecked: unknown.get(first.candidate.id) }) };
 }
 
 function candidateOf(certificate: KnownCertificate): Candidate {
@@ -149,7 +150,7 @@ function candidateOf(certificate: KnownCertificate): Candidate {
 }
 
 export function encryptionKey(keys: readonly KnownPartnerKey[], nowMs: number): Found {
-  if (keys.length === 0) return { found: null, why: 'no key known' };
+  if (keys.length === 0) return { found: null, why: reason('cause.noKey') };
   const candidates = keys.map((key) => ({
     id: key.fingerprint,
     publicKeyId: key.fingerprint,
@@ -164,5 +165,6 @@ export function encryptionKey(keys: readonly KnownPartnerKey[], nowMs: number): 
   }));
   const choice = chooseCandidate(candidates, 'encrypt', nowMs, () => false);
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.key.facts.publicKey), why: '' };
-  return { found: null, why: choice.unfit.map((u) => `${u.candidate.id.slice(0, 16)} ${u.why}`).join(', ') };
+  const whys = choice.unfit.map((u) => reason(`unusable.${u.why}`, { id: u.candidate.id.slice(0, 16) }));
+  return { found: null, why: reasonList(whys) };
 }

@@ -1,9 +1,12 @@
 /** The texts of the page: each language has every text, with the same places to fill, and every text that is asked for is there. */
+
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { resultText } from '#node/admin/features/policy/rules/result-text.ts';
+import { createInstance } from 'i18next';
+import { formatReason, methodName, reason } from '#domain/policy/reasons.ts';
+import { describePlan } from '#node/admin/features/policy/rules/result-text.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { adminTexts } from '../../support/admin-texts.ts';
 import { formsWritten } from '../../support/domain/forms-written.ts';
@@ -24,21 +27,8 @@ const placesOf = (text: string): string[] => [...text.matchAll(/\{\{(\w+)\}\}/g)
 
 const english = read('en');
 
-/** What stands in the reasons of domain/policy/plan.ts, by its expression there; all others are methods. */
-const PLACES: Readonly<Record<string, string>> = {
-  direction: 'outgoing',
-  what: 'signed',
-  'mail.author': 'anna@example.org',
-  'action.otherwise': 'clear',
-  'action.timeStamp': 'required',
-  'form.signForm': 'opaque',
-};
-
-/** The texts in single quotes or backquotes that follow `before` in a source file. */
-function writtenIn(file: string, before: RegExp): string[] {
-  const pattern = new RegExp(`${before.source}(?:'([^']+)'|\`([^\`]+)\`)`, 'g');
-  return [...readFileSync(file, 'utf8').matchAll(pattern)].map((match) => match[1] ?? match[2]!);
-}
+const translator = (lng: string) =>
+  createInstance().init({ lng, nsSeparator: false, resources: { [lng]: { translation: adminTexts(lng) } } });
 
 describe('the texts of the page', () => {
   for (const language of ['de', 'nl']) {
@@ -72,39 +62,26 @@ describe('the texts of the page', () => {
     assert.deepEqual(missing, []);
   });
 
-  it('are there for every reason that the rules give for a decision', async () => {
-    const { reasonWords } = await import(pathToFileURL('admin-ui/src/components/reason-words.ts').href);
-    const unknown: string[] = [];
-    const t = (key: string, otherwise: unknown): string => {
-      if (!english.has(key)) unknown.push(key);
-      return english.get(key) ?? String(otherwise);
-    };
-    const whyNot = [
-      ...writtenIn('domain/mail/author.ts', /byNobody\(/),
-      ...writtenIn('domain/partners/pdf/pdf-facts.ts', /return /),
-      ...writtenIn('domain/partners/webmail/webmail-facts.ts', /(?:return|\?) /),
-      ...writtenIn('node/pki/keyring/encryption-keys.ts', /why: /),
-      ...writtenIn('domain/pki/certificates/certificate-selection.ts', /return /).map(
-        (unfit) => `0123456789abcdef ${unfit}`,
-      ),
-    ];
-    const reasons = ['plan.ts', 'plan-keys.ts'].flatMap((file) =>
-      writtenIn(`domain/policy/${file}`, /reasons\.push\(/),
+  it('translate a reason by its code, and fall back to its English text', async () => {
+    const { reasonText } = await import(pathToFileURL('admin-ui/src/locale/reasons.ts').href);
+    const t = await translator('de');
+    const step = reason('step.methodUnavailable', {
+      method: methodName('smime'),
+      cause: reason('cause.noKey'),
+    });
+    assert.match(reasonText(step, 'English', t), /^S\/MIME nicht möglich: kein Schlüssel/);
+    const rule = '{{rule}} $t(step.noRule)';
+    assert.equal(reasonText(reason('step.rule', { rule }), 'English', t), `Regel: ${rule}`);
+    assert.equal(reasonText(undefined, 'English', t), 'English');
+    assert.equal(
+      reasonText(reason('step.notSigned', { cause: { code: 'cause.later' } }), 'English', t),
+      'English',
     );
-    assert.ok(whyNot.length >= 15 && reasons.length >= 14, 'this test sees nothing');
-    const fill = (reason: string, why: string): string =>
-      reason.replace(/\$\{([^}]+)\}/g, (_, place: string) =>
-        /impossible|whyNotOurs/.test(place) ? why : (PLACES[place] ?? 'smime'),
-      );
-    for (const reason of new Set(reasons.flatMap((one) => whyNot.map((why) => fill(one, why))))) {
-      if (reasonWords(reason, t) === reason) unknown.push(reason);
-    }
-    assert.deepEqual(unknown, []);
   });
 
   it('are there for every result of a dry run', async () => {
-    const { resultWords } = await import(pathToFileURL('admin-ui/src/pages/policy/result-words.ts').href);
-    const t = (key: string, otherwise: unknown): string => english.get(key) ?? `?${key} ${String(otherwise)}`;
+    const { reasonText } = await import(pathToFileURL('admin-ui/src/locale/reasons.ts').href);
+    const t = await translator('en');
     const copies = [null, 'smime', 'openpgp', 'pdf', 'webmail'].flatMap((encrypt) =>
       [null, 'smime', 'openpgp'].flatMap((sign) => [
         { untouched: false, decrypt: false, protection: { encrypt, sign } },
@@ -122,9 +99,8 @@ describe('the texts of the page', () => {
       ...ends.map((end) => ({ end, copies: [] })),
     ];
     for (const plan of plans) {
-      const result = resultText(plan as never);
-      const words: string = resultWords(result, t);
-      assert.ok(words !== result && !words.includes('?'), `${result}: ${words}`);
+      const { resultCode } = describePlan(plan as never);
+      assert.equal(reasonText(resultCode, '?', t), formatReason(resultCode));
     }
   });
 });

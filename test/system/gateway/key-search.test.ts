@@ -178,7 +178,7 @@ describe('the first mail to a partner whose key nobody here knows', () => {
     await write(bob);
     const arrived = await gateway.arrival(bob);
     assert.match(authority.decrypted('bob', arrived.raw), /hello bob@partner\.example/);
-    assert.match(await reasonsFor(bob), /looked for a key: Partner directory: has a key/);
+    assert.match(await reasonsFor(bob), /key lookup: Partner directory: key found/);
     const { rows } = await gateway.admin.query<{ rows: { id: string }[] }>('certificates.list', {
       search: bob,
     });

@@ -90,7 +90,7 @@ describe('a signature with a time stamp', () => {
     await publish('if-possible');
     await send('none');
     assert.equal(stampIn(await arrivalOf('none')), null);
-    assert.match(await reasonsOf('none'), /signed without a time stamp: no time stamp server is set/);
+    assert.match(await reasonsOf('none'), /signed without a timestamp: no time stamp server is set/);
   });
 
   it('is made when an operator has set a server, which can be tried before', async () => {

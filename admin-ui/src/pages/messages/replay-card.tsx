@@ -1,18 +1,18 @@
 /** The decision about a mail, made again with the rules of that time: the same, or not; and each condition with what it saw. */
-import { Group, Stack } from '@mantine/core';
-import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { MessageTrace, Replay } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
 import { ActionButton } from '../../components/buttons.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { Card } from '../../components/surface.tsx';
 import { BodyText, Hint, ItemTitle } from '../../components/text.tsx';
-import { formatDateTime } from '../../components/time.tsx';
-import { useAction } from '../../components/use-action.ts';
+import { Card } from '../../components/surface.tsx';
 import { EvaluatedRules } from '../policy/evaluated-rules.tsx';
-import { resultWords } from '../policy/result-words.ts';
+import { Group, Stack } from '@mantine/core';
+import { Notice } from '../../components/notice.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
+import { api } from '../../api/client.ts';
+import { formatDateTime } from '../../components/time.tsx';
+import { resultText } from '../../locale/reasons.ts';
+import { type MessageTrace, type Replay } from '../../api/types.ts';
+import { useAction } from '../../components/use-action.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { useTranslation } from 'react-i18next';
 
 export function ReplayCard({ mail }: { mail: MessageTrace }) {
   const { t } = useTranslation();
@@ -48,7 +48,7 @@ function Replayed({ replay: { recipients, missing, silent } }: { replay: Replay 
               {t(one.differences.length === 0 ? 'replay.same' : 'replay.differs')}
             </StatusBadge>
           </Group>
-          <BodyText>{resultWords(one.result, t)}</BodyText>
+          <BodyText>{resultText(one, t)}</BodyText>
           {one.differences.map(({ what, before, now }) => (
             <Notice key={`${what} ${now}`} tone="bad" title={t(`replay.what.${what}`)}>
               <BodyText>{t('replay.before', { value: before })}</BodyText>

@@ -1,19 +1,19 @@
 /** What the draft would have changed for the mails of the last days, the worst first, before it is published. */
-import { Button, Group, List, Select, Stack, Text } from '@mantine/core';
-import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { DraftComparison as Comparison } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { runs } from '../../components/buttons.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { Card } from '../../components/surface.tsx';
 import { BodyText, Hint } from '../../components/text.tsx';
+import { Button, Group, List, Select, Stack, Text } from '@mantine/core';
+import { Card } from '../../components/surface.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
+import { TextLink } from '../../components/links.tsx';
+import { api } from '../../api/client.ts';
 import { formatDateTime } from '../../components/time.tsx';
+import { resultText } from '../../locale/reasons.ts';
+import { runs } from '../../components/buttons.tsx';
+import { type DraftComparison as Comparison } from '../../api/types.ts';
 import { useAction } from '../../components/use-action.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { useForm } from '../../components/use-form.ts';
-import { resultWords } from './result-words.ts';
+import { useTranslation } from 'react-i18next';
 
 const COUNTS = ['100', '1000', '10000'] as const;
 const DAYS = ['1', '7', '30', '90'] as const;
@@ -87,8 +87,8 @@ function Compared({ compared }: { compared: Comparison }) {
 
 function ChangedGroup({ group }: { group: ComparedGroup }) {
   const { t } = useTranslation();
-  const describe = ({ rule, result }: ComparedGroup['from']): string =>
-    `${rule ?? t('mail.noRule')}: ${resultWords(result, t)}`;
+  const describe = (side: ComparedGroup['from']): string =>
+    `${side.rule ?? t('mail.noRule')}: ${resultText(side, t)}`;
   return (
     <Stack gap={4}>
       <StatusBadge tone={TONES[group.effect] ?? 'calm'}>

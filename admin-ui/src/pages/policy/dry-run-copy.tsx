@@ -1,21 +1,21 @@
 /** One mail that would leave: to whom, protected with which keys, and what everybody on its way could read. */
-import { Stack } from '@mantine/core';
-import { useTranslation } from 'react-i18next';
-import type { DryRunDecision } from '../../api/types.ts';
 import { BodyText, RowTitle } from '../../components/text.tsx';
-import { resultWords } from './result-words.ts';
+import { Stack } from '@mantine/core';
+import { resultText } from '../../locale/reasons.ts';
+import { type DryRunDecision } from '../../api/types.ts';
+import { useTranslation } from 'react-i18next';
 
 type Tried = DryRunDecision['copies'][number];
 
 /** `isOnly`: its recipient and what becomes of it have been said. */
 export function DryRunCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
   const { t } = useTranslation();
-  const { deliverTo, result, encryptsWith, signsWith, header } = copy;
+  const { deliverTo, encryptsWith, signsWith, header } = copy;
   return (
     <Stack gap={2}>
       {!isOnly && (
         <RowTitle>
-          {deliverTo}: {resultWords(result, t)}
+          {deliverTo}: {resultText(copy, t)}
         </RowTitle>
       )}
       {encryptsWith && <BodyText>{t('dryRun.encryptsWith', { key: describeKey(encryptsWith) })}</BodyText>}

@@ -1,26 +1,25 @@
 /** What the rules would do for one recipient, and the answer of each rule that was asked. */
-import { List } from '@mantine/core';
-import { useTranslation } from 'react-i18next';
-import type { DryRunDecision } from '../../api/types.ts';
-import { reasonWords } from '../../components/reason-words.ts';
-import { Card } from '../../components/surface.tsx';
 import { BodyText, RowTitle } from '../../components/text.tsx';
+import { Card } from '../../components/surface.tsx';
 import { DryRunCopy } from './dry-run-copy.tsx';
 import { EvaluatedRules } from './evaluated-rules.tsx';
-import { resultWords } from './result-words.ts';
+import { List } from '@mantine/core';
+import { reasonText, resultText } from '../../locale/reasons.ts';
+import { type DryRunDecision } from '../../api/types.ts';
+import { useTranslation } from 'react-i18next';
 
 export function DryRunResult({ decision }: { decision: DryRunDecision }) {
   const { t } = useTranslation();
   return (
     <Card title={decision.recipient} aside={<BodyText>{t(`direction.${decision.direction}`)}</BodyText>}>
-      <RowTitle>{resultWords(decision.result, t)}</RowTitle>
+      <RowTitle>{resultText(decision, t)}</RowTitle>
       <BodyText>
         {decision.rule === null ? t('mail.noRule') : t('mail.rule', { rule: decision.rule })}
       </BodyText>
       {decision.actions.length > 0 && (
         <List size="sm" spacing={2}>
-          {decision.actions.map((action) => (
-            <List.Item key={action}>{reasonWords(action, t)}</List.Item>
+          {decision.actions.map((action, index) => (
+            <List.Item key={action}>{reasonText(decision.actionCodes?.[index], action, t)}</List.Item>
           ))}
         </List>
       )}

@@ -7,6 +7,7 @@ import { type PdfFacts, pdfFactsOf } from '#domain/partners/pdf/pdf-facts.ts';
 import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
 import { capabilitiesInUse, exactProfile, type ProfileName } from '#domain/pki/partners/partner.ts';
 import { UNLISTED } from '#domain/policy/facts.ts';
+import { reason } from '#domain/policy/reasons.ts';
 import { type DeputyState, readersFor } from '#domain/users/deputy.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -147,12 +148,15 @@ interface Ways {
  * S/MIME alone, with an RSA key that is long enough.
  */
 function asDemanded({ certificate }: Ways, profile: ProfileName): Ways {
-  const none = (why: string): Found => ({ found: null, why: `the profile ${profile} ${why}` });
-  const openPgp = none('allows S/MIME only');
+  const none = (cause: 'profileSmimeOnly' | 'profileNeedsRsa'): Found => ({
+    found: null,
+    why: reason(`cause.${cause}`, { profile }),
+  });
+  const openPgp = none('profileSmimeOnly');
   if (!certificate.found) return { certificate, openPgp };
   const key = readCertificate(certificate.found).publicKey;
   const isRight = key?.asymmetricKeyType === 'rsa' && keyStrength(key).strength === 'fine';
-  return { certificate: isRight ? certificate : none('needs a certificate with an RSA key'), openPgp };
+  return { certificate: isRight ? certificate : none('profileNeedsRsa'), openPgp };
 }
 
 /**

@@ -5,6 +5,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Author, authorOf, type OurPeople, strangerOf } from '#domain/mail/author.ts';
 import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
+import { reason } from '#domain/policy/reasons.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { cloudWaysOf, organisationOfCloud, peopleOfCloud } from '#node/mail/protect/cloud/cloud-routes.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
@@ -114,7 +115,7 @@ export function answersTo(ports: AnswerPorts): (question: string, params: unknow
   };
 }
 
-const NOT_FROM_INSIDE: Author = { address: null, whyNot: 'it does not come from inside' };
+const NOT_FROM_INSIDE: Author = { address: null, whyNot: reason('cause.notFromInside') };
 
 /** Judging a certificate may wait for a CRL; when the log went on meanwhile, the facts are gathered again. */
 async function factsOf(ports: AnswerPorts, question: FactsQuestion): Promise<FactsAnswer> {

@@ -1,8 +1,10 @@
 /** Which mail leaves its files to webmail, and what happens where that is not possible. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
 import { schemaOfBook } from '#domain/policy/rule-book-record.ts';
 import { book, mail, partner } from './facts.ts';
@@ -34,7 +36,10 @@ describe('linkFiles', () => {
     for (const [facts, recipient] of cases) {
       const { copies, reasons } = plan(facts, recipient);
       assert.equal(copies[0]?.linksFiles, undefined);
-      assert.match(reasons.join('\n'), /its files (?:stay in the mail|cannot go by webmail): /);
+      assert.match(
+        reasons.map(formatReason).join('\n'),
+        /attachments (?:stay in the message|cannot be sent by webmail): /,
+      );
     }
   });
 

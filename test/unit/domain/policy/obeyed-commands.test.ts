@@ -1,10 +1,12 @@
 /** A command in the subject never takes away a protection that the mail has without it. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { compileRuleBook } from '#domain/policy/compile.ts';
 import { decide } from '#domain/policy/decide.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
 
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
@@ -48,7 +50,10 @@ describe('a command in the subject', () => {
     const plan = planned([PLAIN, REST]);
     assert.equal(plan.rule, 'rest');
     assert.equal(plan.copies[0]?.protection.encrypt, 'smime');
-    assert.match(plan.reasons.at(-1) ?? '', /not obeyed: the rule 'plain' would take away the protection/);
+    assert.match(
+      formatReason(plan.reasons.at(-1) ?? ''),
+      /ignored: the rule 'plain' would remove the protection/,
+    );
     assert.equal(planned([PLAIN, REST], {}, {}, false).end.kind, 'back-to-sender');
     assert.equal(planned([PLAIN, rule('stop', { always: true }, { do: 'hold' })]).end.kind, 'hold');
   });

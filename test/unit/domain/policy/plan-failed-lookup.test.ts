@@ -1,9 +1,11 @@
 /** A failed key or revocation lookup is never taken for a missing key. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decide } from '#domain/policy/decide.ts';
 import type { FailedLookup, MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { book, mail, partner } from './facts.ts';
 
 const failure: FailedLookup = { failure: 'key-lookup-failed', methods: ['smime'], why: 'Server: status 429' };
@@ -41,7 +43,7 @@ describe('after a failed lookup, a message', () => {
     for (const otherwise of ['clear', 'back-to-sender']) {
       const plan = planOf([rule([encrypt(otherwise, 'smime')])], failed);
       assert.deepEqual(
-        [plan.awaitsLookup, plan.copies, plan.end],
+        [formatReason(plan.awaitsLookup ?? ''), plan.copies, plan.end],
         ['key lookup failed: Server: status 429', [], bounced],
       );
     }
@@ -86,7 +88,7 @@ describe('after a failed lookup, a message', () => {
     const allowed: RecipientFacts = { ...keyless, failedLookups: [{ ...failure, allowsUnencrypted: true }] };
     const plan = planOf([rule([encrypt('clear', 'smime')])], allowed);
     assert.deepEqual([plan.awaitsLookup !== undefined, plan.end.kind], [true, 'delivered']);
-    assert.match(plan.reasons.join(), /sent unencrypted after a failed lookup/);
+    assert.match(plan.reasons.map(formatReason).join(), /sent unencrypted after a failed lookup/);
   });
 
   it('does not wait if the key would change nothing, or another key protects as well', () => {

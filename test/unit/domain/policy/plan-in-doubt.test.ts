@@ -1,4 +1,5 @@
 /** What a directory has not said of somebody never takes away a protection. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decide } from '#domain/policy/decide.ts';
@@ -12,6 +13,7 @@ import { explainRules } from '#domain/policy/explain.ts';
 import type { PersonFacts, RecipientFacts, UnknownPerson } from '#domain/policy/facts.ts';
 import { othersNamed } from '#domain/policy/others-named.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { rulesInDoubt } from '#domain/policy/rules-in-doubt.ts';
 import { book, mail, partner } from './facts.ts';
 
@@ -63,11 +65,11 @@ describe('a person whom a silent directory knows', () => {
     }
   });
 
-  it('goes by the rule that protects most, where that is set', () => {
+  it('goes by the rule that the strictest of these rules applies, where that is set', () => {
     for (const rules of [ENCRYPTS, SPARES]) {
       const plan = planned(rules, unknown({ otherwise: 'strictest' }));
       assert.equal(plan.copies[0]?.protection.encrypt, 'smime', rules === ENCRYPTS ? 'encrypts' : 'spares');
-      assert.match(plan.reasons.at(-1) ?? '', /protects most/);
+      assert.match(formatReason(plan.reasons.at(-1) ?? ''), /the strictest of these rules applies/);
     }
     const without = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
     assert.equal(planned(ENCRYPTS, unknown({ otherwise: 'strictest' }), without).end.kind, 'back-to-sender');
@@ -84,7 +86,7 @@ describe('a person whom a silent directory knows', () => {
       rule('rest', { always: true }, { ...ENCRYPT, to: 'client' }),
     ];
     const plan = planned(rules, unknown({ otherwise: 'strictest' }), colleague);
-    assert.equal(plan.copies[0]?.protection.toClient, true, plan.reasons.join('\n'));
+    assert.equal(plan.copies[0]?.protection.toClient, true, plan.reasons.map(formatReason).join('\n'));
   });
 
   it('holds a mail where no rule protects more in everything', () => {

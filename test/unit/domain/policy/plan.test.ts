@@ -4,6 +4,7 @@ import { compileRuleBook } from '#domain/policy/compile.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
 
 const mail: MailFacts = {
@@ -90,7 +91,7 @@ describe('the default rule book', () => {
     const plan = planRecipient(defaults, mail, nobody);
     assert.deepEqual(plan.copies, []);
     assert.deepEqual(plan.end, { kind: 'back-to-sender', failure: 'recipient-key-missing', text: '' });
-    assert.ok(plan.reasons.some((r) => r.includes('no certificate')));
+    assert.ok(plan.reasons.some((r) => formatReason(r).includes('no certificate')));
   });
 
   it('holds a bounce that cannot be encrypted, since it may quote plaintext and cannot go back', () => {
@@ -148,8 +149,9 @@ describe('the default rule book', () => {
   });
 
   it('says why a partner may not be able to accept a meeting request', () => {
-    const reasons = (m: MailFacts): string => planRecipient(defaults, m, partner).reasons.join('\n');
-    assert.match(reasons({ ...mail, isCalendar: true }), /calendars cannot accept it/);
+    const reasons = (m: MailFacts): string =>
+      planRecipient(defaults, m, partner).reasons.map(formatReason).join('\n');
+    assert.match(reasons({ ...mail, isCalendar: true }), /calendars cannot process one/);
     assert.doesNotMatch(reasons(mail), /calendars/);
   });
 
@@ -207,7 +209,11 @@ describe('rules', () => {
     ]);
     const plan = planRecipient(rules, mail, nobody);
     assert.equal(plan.copies[0]?.protection.encrypt, null);
-    assert.ok(plan.reasons.includes('no encryption possible, the rule says: clear'));
+    assert.ok(
+      plan.reasons
+        .map(formatReason)
+        .includes('no encryption possible; the rule sends the message unencrypted'),
+    );
   });
 
   it('without a match the mail goes back', () => {
@@ -392,10 +398,10 @@ describe('the time stamp of a signature', () => {
   it('is planned for S/MIME, and said to be missing for OpenPGP', () => {
     const smime = planRecipient(rules, mail, partner);
     assert.equal(smime.copies[0]?.protection.timeStamp, 'required');
-    assert.ok(smime.reasons.includes('time stamp: required'));
+    assert.ok(smime.reasons.map(formatReason).includes('timestamp: required'));
     const possible = { smime: false, openpgp: true, pdf: false };
     const openpgp = planRecipient(rules, mail, { ...partner, possible });
     assert.equal(openpgp.copies[0]?.protection.timeStamp, undefined);
-    assert.ok(openpgp.reasons.includes('no time stamp: only S/MIME has them'));
+    assert.ok(openpgp.reasons.map(formatReason).includes('no timestamp: only S/MIME supports timestamps'));
   });
 });

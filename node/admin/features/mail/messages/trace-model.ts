@@ -3,7 +3,9 @@
  *
  * Addresses, rules, reasons and answers of servers; never a subject or a body.
  */
+
 import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Reason } from '#domain/policy/reasons.ts';
 import type { MailboxRecord } from './trace-records.ts';
 
 /** held, returned and sending win over sent: a row shows what is worth a look. */
@@ -53,6 +55,8 @@ export interface RecipientTrace {
   /** That decided: for which organisation, and the log position of its publication. Absent: of an older version, or none. */
   readonly ruleBook?: { readonly organisation: string; readonly position: string } | undefined;
   readonly reasons: readonly string[];
+  /** The same reasons as codes. Absent in traces of earlier versions and where the rules did not decide. */
+  readonly reasonCodes?: readonly Reason[] | undefined;
   readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
   readonly why: string;
   readonly copies: readonly CopyTrace[];

@@ -2,8 +2,10 @@
  * The records of the trace journals, as `receive`, `protect` and `send` write them, and the parts of one mail that they make.
  * Pure. A line that is none of them (torn by a crash, of a newer version) gives null.
  */
+
 import { z } from 'zod';
 import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Reason } from '#domain/policy/reasons.ts';
 import type { JournalName } from '#node/storage/trace/journal.ts';
 
 /** Of `receive`: a mail that got its 250 (receive/transaction.ts). What was refused is no mail of ours. */
@@ -43,6 +45,9 @@ const decidedSchema = z.looseObject({
       rule: z.string().nullable(),
       ruleBook: z.object({ organisation: z.string(), position: z.string() }).optional(),
       reasons: z.array(z.string()),
+      reasonCodes: z
+        .array(z.custom<Reason>((one) => typeof one === 'string' || typeof Object(one).code === 'string'))
+        .optional(),
       end: z.enum(['delivered', 'deleted', 'hold', 'back-to-sender']),
       why: z.string(),
       copies: z.array(z.object({ queueId: z.string(), deliverTo: z.string(), protection: z.string() })),

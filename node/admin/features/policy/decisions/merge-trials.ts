@@ -21,7 +21,9 @@ export function allTrials(
   for (const { changes, changed: found } of tried) {
     for (const { change: index, looksForKey, ...example } of found.filter(counts)) {
       const change = changes[index]!;
-      const key = JSON.stringify(change);
+      // Without the codes, which gateways of earlier versions do not send.
+      const { effect, from, to } = change;
+      const key = JSON.stringify([effect, from.rule, from.result, to.rule, to.result]);
       const group = groups.get(key) ?? { ...change, recipients: 0, looksForKey: 0, examples: [] };
       groups.set(key, {
         ...group,

@@ -2,7 +2,7 @@
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { factsText } from '#domain/policy/recorded-facts.ts';
-import { resultText } from '#node/admin/features/policy/rules/result-text.ts';
+import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
 /** In the order in which a person should look at them. `details`: the copies differ in what the result does not name. */
 export const EFFECTS = [
@@ -21,11 +21,9 @@ export type Effect = (typeof EFFECTS)[number];
 /** Facts about those whom rules name. */
 type Others = readonly RecipientFacts[];
 
-interface Told {
+interface Told extends PlanResult {
   /** Null: none fits. */
   readonly rule: string | null;
-  /** As the dry run says it. */
-  readonly result: string;
 }
 
 export interface Change {
@@ -55,7 +53,7 @@ export function changeBetween(
   };
 }
 
-const toldOf = (plan: RecipientPlan): Told => ({ rule: plan.rule, result: resultText(plan) });
+const toldOf = (plan: RecipientPlan): Told => ({ rule: plan.rule, ...describePlan(plan) });
 
 function effectOf(
   before: RecipientPlan,

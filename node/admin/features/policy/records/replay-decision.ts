@@ -2,6 +2,7 @@
  * A recorded decision, made again: the rule book of that time, the facts that it saw, and the code of now. What comes out has
  * to be what was decided then, and what the trace of the mail says. Pure.
  */
+
 import { compileRuleBook } from '#domain/policy/compile.ts';
 import { type DecisionView, decide, viewOfOne } from '#domain/policy/decide.ts';
 import type { DecisionRecord } from '#domain/policy/decision-record.ts';
@@ -9,9 +10,11 @@ import { type AskedRule, explainRules } from '#domain/policy/explain.ts';
 import { directionOf, type RecipientFacts } from '#domain/policy/facts.ts';
 import { mailAsAsked } from '#domain/policy/obeyed-commands.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { PERSON_UNKNOWN } from '#domain/policy/plan-in-doubt.ts';
+import { describeReasons, formatReason, type Reason } from '#domain/policy/reasons.ts';
 import { factsText } from '#domain/policy/recorded-facts.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { resultText } from '#node/admin/features/policy/rules/result-text.ts';
+import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
 /** What the trace says of a recipient. */
 export interface TracedDecision {
@@ -20,6 +23,7 @@ export interface TracedDecision {
   /** Absent: no rules decided, such as when an operator returned the mail. */
   readonly ruleBook?: DecisionRecord['ruleBooks'][number] | undefined;
   readonly reasons: readonly string[];
+  readonly reasonCodes?: readonly Reason[] | undefined;
 }
 
 /** One thing that is not as it was. */
@@ -29,16 +33,15 @@ export interface ReplayDifference {
   readonly now: string;
 }
 
-export interface ReplayedDecision {
+export interface ReplayedDecision extends PlanResult {
   readonly recipient: string;
   readonly atMs: number;
   /** Of the log. */
   readonly position: string;
   readonly ruleBook: DecisionRecord['ruleBooks'][number];
   readonly rule: string | null;
-  /** As the dry run says it. */
-  readonly result: string;
   readonly reasons: readonly string[];
+  readonly reasonCodes?: readonly Reason[] | undefined;
   /** Empty: the same decision. Anything else is a fault of the gateway. */
   readonly differences: readonly ReplayDifference[];
   /** Each rule that was asked, with its conditions and what they saw; empty where no rule is asked. */
@@ -67,8 +70,9 @@ export function replayDecision(
     const [now] = decide(() => book, viewOfOne(view, recipient));
     const { rule, reasons } = now!;
     return {
-      ...{ recipient: trace.recipient, atMs, position, ruleBook, rule, reasons },
-      result: resultText(now!),
+      ...{ recipient: trace.recipient, atMs, position, ruleBook, rule },
+      ...describeReasons(reasons),
+      ...describePlan(now!),
       differences: differencesOf(then, now!, trace),
       asked: askedRules(book.book, { ...view, mail: mailAsAsked(view.mail, now!) }, recipient),
     };
@@ -82,18 +86,35 @@ function askedRules(book: RuleBook, view: DecisionView, recipient: RecipientFact
   return explainRules(book, mail, recipient, past);
 }
 
+/** The plan without its explanatory texts, whose wording may change between versions. */
+function withoutWording({ reasons: _, awaitsLookup, inDoubt, end, ...plan }: RecipientPlan): RecipientPlan {
+  const isUnknown = end.kind === 'hold' && inDoubt && end.reason.startsWith(`${PERSON_UNKNOWN}:`);
+  return {
+    ...plan,
+    end: isUnknown ? { ...end, reason: PERSON_UNKNOWN } : end,
+    ...(inDoubt && { inDoubt: { ...inDoubt, why: '' } }),
+    ...(awaitsLookup && { awaitsLookup: 'yes' }),
+    reasons: [],
+  };
+}
+
+const textOf = (reasons: readonly Reason[]): string => reasons.map(formatReason).join('; ');
+
 function differencesOf(then: RecipientPlan, now: RecipientPlan, trace: TracedDecision): ReplayDifference[] {
+  const [recorded, replayed] = [withoutWording(then), withoutWording(now)];
+  // Earlier versions recorded English text instead of codes. Only their trace can be compared with it.
+  const expected = then.reasons.some((one) => typeof one === 'string') ? then.reasons : now.reasons;
   const pairs: [ReplayDifference['what'], string, string][] = [
     ['rule', then.rule ?? '', now.rule ?? ''],
-    ['result', resultText(then), resultText(now)],
-    ['reasons', then.reasons.join('; '), now.reasons.join('; ')],
-    ['details', factsText(then), factsText(now)],
+    ['result', describePlan(recorded).result, describePlan(replayed).result],
+    ['reasons', textOf(then.reasons), textOf(expected)],
+    ['details', factsText(recorded), factsText(replayed)],
   ];
   if (trace.ruleBook) {
-    // What came after the decision stands behind its reasons.
-    const reasons = trace.reasons.slice(0, now.reasons.length);
+    // Later stages append their own reasons to those of the decision.
+    const traced = (trace.reasonCodes ?? trace.reasons).slice(0, expected.length);
     pairs.push(['trace', trace.rule ?? '', now.rule ?? '']);
-    pairs.push(['trace', reasons.join('; '), now.reasons.join('; ')]);
+    pairs.push(['trace', textOf(traced), textOf(expected)]);
   }
   const differing = pairs.filter(([, before, after]) => before !== after);
   // The whole plan differs, too, where a part of it does.

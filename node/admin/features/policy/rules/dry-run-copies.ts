@@ -17,7 +17,7 @@ import type { Ask, FactsAnswer } from '#node/mail/protect/pipeline/contracts/req
 import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
 import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import type { TriedCopy, TriedKey } from './policy-types.ts';
-import { copyText } from './result-text.ts';
+import { describeCopy } from './result-text.ts';
 
 export interface TriedParts {
   readonly mail: ClassifiedMail;
@@ -30,7 +30,7 @@ export async function triedCopies(plan: RecipientPlan, parts: TriedParts): Promi
   return Promise.all(
     plan.copies.map(async (copy) => ({
       deliverTo: copy.deliverTo,
-      result: copyText(copy),
+      ...describeCopy(copy),
       encryptsWith: recipientKey(copy.protectFor ?? plan.recipient, copy, parts.facts),
       signsWith: await signerKey(copy, parts),
       header: await headerOutside(copy, plan, parts),

@@ -12,6 +12,7 @@ import { directionOf } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import { mailAsAsked } from '#domain/policy/obeyed-commands.ts';
 import { wantsKeys } from '#domain/policy/plan-keys.ts';
+import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { writtenResults } from '#node/mail/dkim/foreign-results.ts';
 import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/classify.ts';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -23,7 +24,7 @@ import { triedCopies } from './dry-run-copies.ts';
 import { type TriedBook, trialBooks } from './dry-run-rule-sets.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
 import { readMailFile } from './read-message-file.ts';
-import { resultText } from './result-text.ts';
+import { describePlan } from './result-text.ts';
 
 export interface Trial {
   readonly mail: DryRunMail | DryRunFile;
@@ -72,19 +73,19 @@ export async function tryMail({ mail, tried, hostname, atMs }: Trial, ask: Ask):
     const recipient = recipientFacts.get(plan.recipient);
     if (!recipient) throw new Error('no facts for a recipient');
     const direction = directionOf(facts.zone, recipient.isOurs);
+    // The first two reasons, direction and rule, have fields of their own.
+    const actionCodes = [...lookedFor(looksAt.get(plan.recipient) ?? []), ...plan.reasons.slice(2)];
     const told: DryRunDecision = {
       recipient: plan.recipient,
       direction,
       rule: plan.rule,
-      actions: [
-        ...lookedFor(looksAt.get(plan.recipient) ?? []),
-        ...plan.reasons.slice(2), // Direction and rule are told apart.
-      ],
+      actions: actionCodes.map(formatReason),
+      actionCodes,
       // What is not ours to pass on is asked of no rule.
       reasons:
         direction === 'relay' ? [] : explainRules(book, mailAsAsked(facts, plan), recipient).map(askedRule),
       copies: await triedCopies(plan, { ...parts, book }),
-      result: resultText(plan),
+      ...describePlan(plan),
     };
     const signs = wantsKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
     return { organisation: recipient.organisation, signs, told };
@@ -105,8 +106,8 @@ const askedRule = ({ rule, holds, when }: AskedRule): DryRunDecision['reasons'][
 });
 
 /** With a key of theirs the mail would be decided otherwise. */
-const lookedFor = (sources: readonly string[]): string[] =>
-  sources.length === 0 ? [] : [`a key would be looked for first: ${sources.join(', ')}`];
+const lookedFor = (sources: readonly string[]): Reason[] =>
+  sources.length === 0 ? [] : [reason('step.keyLookupFirst', { sources })];
 
 interface Arrived {
   readonly octets: Octets;

@@ -1,5 +1,7 @@
 /** The rule book of the management: state, draft, publication, dry run */
+
 import { directionOf } from '#domain/policy/facts.ts';
+import { formatReason, reason } from '#domain/policy/reasons.ts';
 import { type RuleBookCommand, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
 import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -9,6 +11,7 @@ import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts'
 import type { SavedRuleBook } from '#projections/policy.ts';
 import type { DryRuns } from './dry-runs.ts';
 import type { PolicyPort } from './policy-types.ts';
+import { describePlan } from './result-text.ts';
 import { ruleBookAt } from './rule-set-at.ts';
 
 export function policyPort(parts: PortParts, dryRuns: Pick<DryRuns, 'run'>): PolicyPort {
@@ -122,7 +125,8 @@ async function explain(
     return end.recipients.map((recipient) => ({
       recipient,
       direction: directionOf(mail.zone, people.domainOf(recipient) !== null),
-      ...{ rule: null, actions: [], reasons: [], copies: [], result: `held: ${end.reason}` },
+      ...{ rule: null, actions: [], reasons: [], copies: [] },
+      ...describePlan({ end: { kind: 'hold', reason: end.reason }, copies: [] }),
     }));
   }
   const { author } = end;
@@ -132,7 +136,11 @@ async function explain(
   return end.recipients.map(({ signs, told }) => {
     if (!signs || author === null || people.mayHaveSeat(author)) return told;
     // As the mail line finds it out when it looks for keys to sign with.
-    const actions = [`not signed: ${author} has no seat, and a mail gives none`];
-    return { ...told, actions, copies: [], result: 'back to the sender: sender-key-missing' };
+    const step = reason('step.notSigned', { cause: reason('cause.noSeat', { address: author }) });
+    const result = describePlan({
+      end: { kind: 'back-to-sender', failure: 'sender-key-missing', text: '' },
+      copies: [],
+    });
+    return { ...told, actions: [formatReason(step)], actionCodes: [step], copies: [], ...result };
   });
 }

@@ -1,8 +1,11 @@
 /** The rule book for the management: draft, publication, dry run. */
+
 import type { AskedCondition } from '#domain/policy/explain.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
+import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { PlanResult } from './result-text.ts';
 
 export interface RuleBookState {
   /** The organisation has no rules of its own: what is published is the common book. */
@@ -71,10 +74,8 @@ export interface TriedKey {
   readonly fingerprint: string;
 }
 
-export interface TriedCopy {
+export interface TriedCopy extends PlanResult {
   readonly deliverTo: string;
-  /** As `result` below. */
-  readonly result: string;
   /** Null: none, or a PDF's password. */
   readonly encryptsWith: TriedKey | null;
   /** Null: none, or one that would be made. */
@@ -83,13 +84,15 @@ export interface TriedCopy {
   readonly header: readonly { readonly name: string; readonly value: string }[] | null;
 }
 
-export interface DryRunDecision {
+export interface DryRunDecision extends PlanResult {
   readonly recipient: string;
   readonly direction: 'outgoing' | 'incoming' | 'internal' | 'relay';
   /** Name of the deciding rule; null when none matched. */
   readonly rule: string | null;
-  /** What would be done, in words of actions, in order: `sign`, `encrypt by S/MIME`. */
+  /** The steps that would be taken, in order, in English. */
   readonly actions: readonly string[];
+  /** The same steps as codes. */
+  readonly actionCodes?: readonly Reason[];
   /** Each rule that was asked, in order, and the reason for its answer. */
   readonly reasons: readonly {
     readonly rule: string;
@@ -100,8 +103,6 @@ export interface DryRunDecision {
   }[];
   /** What would leave, one for each pass of the rule. */
   readonly copies: readonly TriedCopy[];
-  /** How it would end: protected by a method, clear, back to the sender, held, deleted. */
-  readonly result: string;
 }
 
 /** Whose rule book; absent: the common one, which decides for all who have none of their own. */

@@ -1,22 +1,59 @@
-/** What would become of a mail, as the command line says it; the page has its own words for each (result-words.ts). */
+/** The outcome of a plan, as the dry run, replay and draft comparison report it. Pure. */
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import { failureReason, joinReasons, methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 
-export function resultText(plan: RecipientPlan): string {
-  if (plan.end.kind === 'hold') return `held: ${plan.end.reason}`;
-  if (plan.end.kind === 'back-to-sender') return `back to the sender: ${plan.end.failure}`;
-  if (plan.end.kind === 'deleted') return 'deleted';
-  return plan.copies.map(copyText).join('; ');
+export interface PlanResult {
+  /** For scripts and for comparisons between versions: this wording never changes. */
+  readonly result: string;
+  /** For display. Absent if a gateway of an earlier version supplied the result. */
+  readonly resultCode?: Reason;
 }
 
-export const copyText = (copy: Copy): string =>
-  copy.linksFiles ? `${protectionText(copy)}, its files by webmail` : protectionText(copy);
+const resultOf = (result: string, resultCode: Reason): Required<PlanResult> => ({ result, resultCode });
 
-function protectionText({ untouched, decrypt, protection }: Copy): string {
-  if (untouched) return 'passed on as it is';
-  if (protection.encrypt === 'pdf')
-    return protection.sign ? 'encrypted PDF, its carrier signed' : 'encrypted PDF';
-  if (protection.encrypt === 'webmail') return 'into the mailbox in webmail';
-  if (protection.encrypt) return `encrypted by ${protection.encrypt}${protection.sign ? ', signed' : ''}`;
-  if (protection.sign) return `signed by ${protection.sign}, not encrypted`;
-  return decrypt ? 'opened and delivered' : 'in clear';
+export function describePlan({ end, copies }: Pick<RecipientPlan, 'end' | 'copies'>): Required<PlanResult> {
+  if (end.kind === 'hold')
+    return resultOf(`held: ${end.reason}`, reason('result.held', { cause: failureReason(end.reason) }));
+  if (end.kind === 'back-to-sender')
+    return resultOf(
+      `back to the sender: ${end.failure}`,
+      reason('result.bounced', { cause: failureReason(end.failure) }),
+    );
+  if (end.kind === 'deleted') return resultOf('deleted', reason('result.deleted'));
+  const each = copies.map(describeCopy);
+  return resultOf(each.map((one) => one.result).join('; '), joinReasons(each.map((one) => one.resultCode)));
+}
+
+export function describeCopy(copy: Copy): Required<PlanResult> {
+  const { result, resultCode } = describeProtection(copy);
+  return copy.linksFiles
+    ? resultOf(`${result}, its files by webmail`, reason('result.filesLinked', { result: resultCode }))
+    : { result, resultCode };
+}
+
+function describeProtection({
+  untouched,
+  decrypt,
+  protection: { encrypt, sign },
+}: Copy): Required<PlanResult> {
+  if (untouched) return resultOf('passed on as it is', reason('result.unchanged'));
+  if (encrypt === 'pdf' && sign)
+    return resultOf('encrypted PDF, its carrier signed', reason('result.pdfSigned'));
+  if (encrypt === 'pdf') return resultOf('encrypted PDF', reason('result.pdf'));
+  if (encrypt === 'webmail') return resultOf('into the mailbox in webmail', reason('result.webmail'));
+  if (encrypt) {
+    const code = sign ? 'result.encryptedSigned' : 'result.encrypted';
+    return resultOf(
+      `encrypted by ${encrypt}${sign ? ', signed' : ''}`,
+      reason(code, { method: methodName(encrypt) }),
+    );
+  }
+  if (sign)
+    return resultOf(
+      `signed by ${sign}, not encrypted`,
+      reason('result.signed', { method: methodName(sign) }),
+    );
+  return decrypt
+    ? resultOf('opened and delivered', reason('result.decrypted'))
+    : resultOf('in clear', reason('result.unencrypted'));
 }

@@ -7,6 +7,7 @@
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Verdict } from '#domain/mail/verdict.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
+import type { Reason } from '#domain/policy/reasons.ts';
 import type { DecidingBook } from './requests.ts';
 
 export interface RecipientReport {
@@ -15,6 +16,8 @@ export interface RecipientReport {
   /** The rule book that decided; absent: none did. */
   readonly ruleBook?: DecidingBook;
   readonly reasons: readonly string[];
+  /** The same reasons as codes; absent where the rules did not decide. */
+  readonly reasonCodes?: readonly Reason[];
   readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
   /** Failure or hold reason; empty when delivered. */
   readonly why: string;

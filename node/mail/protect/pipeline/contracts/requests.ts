@@ -20,6 +20,7 @@ import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
 import type { CompiledRuleBook } from '#domain/policy/compile.ts';
 import type { FailedLookup, PersonFacts, SignMethod } from '#domain/policy/facts.ts';
+import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { Reader } from '#domain/users/deputy.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -80,7 +81,7 @@ export interface RecipientKeys {
   readonly comesBack?: boolean;
   /** The certificate to encrypt to; already valid by path, time, usage and revocation. */
   readonly certificate: Uint8Array | null;
-  readonly whyNoCertificate: string;
+  readonly whyNoCertificate: Reason;
   /** Set if a certificate may be usable but could not be validated. */
   readonly failedLookup?: FailedLookup | undefined;
   /** What the recipient's program reads: announced, or chosen by an operator; null: nothing is known. */
@@ -90,7 +91,7 @@ export interface RecipientKeys {
   /** The profile that an operator chose, when nothing may leave in other algorithms. */
   readonly exactProfile?: string | undefined;
   readonly openPgpKey: Uint8Array | null;
-  readonly whyNoOpenPgpKey: string;
+  readonly whyNoOpenPgpKey: Reason;
   /** What the own mail program of one of ours opens; absent: not one of ours. */
   readonly client?: ClientKeys | undefined;
   /** Whose mail goes to a deputy now. */
@@ -98,7 +99,7 @@ export interface RecipientKeys {
     | { readonly readers: readonly (RecipientKeys & Reader)[]; readonly alone: boolean }
     | undefined;
   /** What key servers said lately, each with its name; empty: none was asked. */
-  readonly keySearch: string;
+  readonly keySearch: Reason;
   /** Keys that may open mail for this recipient, retired ones too; never another's. */
   readonly decryptCertificates: readonly OwnCertificate[];
   readonly decryptOpenPgp: readonly OwnOpenPgpKey[];

@@ -6,6 +6,7 @@ import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import type { Envelope, EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { MailboxCopy, OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { describeReasons, type Reason, uniqueReasons } from '#domain/policy/reasons.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
 import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
@@ -197,8 +198,8 @@ function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number):
 }
 
 /** What was not quite as it was asked for, once each. */
-function notesOn(copies: Fate['copies']): Set<string> {
-  return new Set(copies.flatMap(({ note }) => (note === undefined ? [] : [note])));
+function notesOn(copies: Fate['copies']): Reason[] {
+  return uniqueReasons(copies.flatMap(({ note }) => (note === undefined ? [] : [note])));
 }
 
 function recipientReport(
@@ -207,11 +208,11 @@ function recipientReport(
   copies: RecipientReport['copies'],
 ): RecipientReport {
   const { recipient, rule } = plan;
-  const reasons = [...plan.reasons, ...notesOn(planned)];
-  if (held) return { recipient, rule, reasons, end: 'hold', why: held.reason, copies };
-  if (returned) return { recipient, rule, reasons, end: 'back-to-sender', why: returned.failure, copies };
+  const reasons = describeReasons([...plan.reasons, ...notesOn(planned)]);
+  if (held) return { recipient, rule, ...reasons, end: 'hold', why: held.reason, copies };
+  if (returned) return { recipient, rule, ...reasons, end: 'back-to-sender', why: returned.failure, copies };
   const end = plan.end.kind === 'deleted' ? 'deleted' : 'delivered';
-  return { recipient, rule, reasons, end, why: '', copies };
+  return { recipient, rule, ...reasons, end, why: '', copies };
 }
 
 /**

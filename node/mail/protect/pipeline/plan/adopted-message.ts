@@ -2,6 +2,7 @@
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { reason } from '#domain/policy/reasons.ts';
 import type { Done } from '#node/cluster/shadow/done-recipients.ts';
 import { quarantinedIn, skippedRules } from '#node/cluster/shadow/progress.ts';
 
@@ -40,6 +41,12 @@ export function keepQuarantined(
     const part = parts.find(({ recipients }) => recipients.includes(recipient));
     if (!part || (plan.end.kind === 'hold' && plan.end.byRule)) return plan;
     const end = { kind: 'hold', reason: part.reason, byRule: true } as const;
-    return { recipient, rule: part.rule, copies: [], end, reasons: [`rule: ${part.rule}`] };
+    return {
+      recipient,
+      rule: part.rule,
+      copies: [],
+      end,
+      reasons: [reason('step.rule', { rule: part.rule ?? '' })],
+    };
   });
 }

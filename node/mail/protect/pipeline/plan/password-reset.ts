@@ -2,12 +2,14 @@
  * Whose password a reset command in the subject replaces: that of the only address in To. Other recipients keep theirs, because a
  * reset signs them out and locks them out until somebody tells them the new one.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { wordsInBraces } from '#domain/formats/mime/subject.ts';
 import type { OpenedMail } from '#domain/mail/stages.ts';
 import { pdfCommandsOf } from '#domain/partners/pdf/subject-commands.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { reason } from '#domain/policy/reasons.ts';
 import type { FactsAnswer } from '../contracts/requests.ts';
 
 type Addressed = Pick<OpenedMail, 'entity' | 'facts'>;
@@ -47,7 +49,7 @@ export function bounceAmbiguousReset(
       ...plan,
       copies: [],
       end,
-      reasons: [...plan.reasons, 'a password reset needs a single address in To'],
+      reasons: [...plan.reasons, reason('failure.reset-ambiguous')],
     };
   });
 }

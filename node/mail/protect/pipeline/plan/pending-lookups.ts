@@ -4,9 +4,11 @@
  *
  * Other recipients do not wait: the affected ones are split off into a hold, which node/mail/protect/quarantine/release-watcher.ts returns to the spool at once.
  */
+
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { FailedLookup } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 
 /** The mail waits (node/mail/protect/workers/fault.ts). */
 class PersonUnknownYet extends Error {
@@ -47,7 +49,7 @@ export function waitForLookups(
   // A clock that was set back must not extend the wait.
   if (Math.abs(waitedMs) >= waitMs) return plans;
   if (plans.length > 0 && plans.every(({ awaitsLookup }) => awaitsLookup))
-    throw new LookupPending(plans[0]?.awaitsLookup);
+    throw new LookupPending(formatReason(plans[0]?.awaitsLookup ?? ''));
   return plans.map((plan) => {
     const { recipient, rule, awaitsLookup } = plan;
     if (!awaitsLookup) return plan;

@@ -5,6 +5,7 @@
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { LinePorts } from '../contracts/ports.ts';
 
 /** The plans, with a reason where no key could be made. `zone`: of the mail. */
@@ -13,13 +14,15 @@ export async function makeKeys(
   zone: Zone,
   { ask }: Pick<LinePorts, 'ask'>,
 ): Promise<RecipientPlan[]> {
-  const made = new Map<string, Promise<string | null>>();
-  const make = async (address: string, method: 'smime' | 'openpgp'): Promise<string | null> => {
+  const made = new Map<string, Promise<Reason | null>>();
+  const make = async (address: string, method: 'smime' | 'openpgp'): Promise<Reason | null> => {
+    const failed = (cause: Reason): Reason =>
+      reason('step.keyNotGenerated', { method: methodName(method), address, cause });
     try {
       const keys = await ask('signingKeys', { address, method, byStranger: zone === 'outside' });
-      return keys[method] ? null : `no ${method} key for ${address}: people there are not enrolled by a mail`;
+      return keys[method] ? null : failed(reason('cause.notEnrolled'));
     } catch (error) {
-      return `no ${method} key for ${address}: ${(error as Error).message}`;
+      return failed((error as Error).message);
     }
   };
   return Promise.all(

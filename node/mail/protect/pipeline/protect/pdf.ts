@@ -12,6 +12,7 @@ import type { Version } from '#domain/mail/stages.ts';
 import { carrierMail } from '#domain/partners/pdf/carrier-mail.ts';
 import { templateInUse } from '#domain/partners/pdf/template-in-use.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
+import type { Reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { PdfButton, PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
 import { itemOfMail, type MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
@@ -36,7 +37,7 @@ type Ready = Omit<PdfPasswordAnswer & { kind: 'ready' }, 'reply'> & { readonly r
 interface Carried {
   readonly carrier: Version | Protected;
   /** For the trace. */
-  readonly note: { readonly note?: string };
+  readonly note: { readonly note?: Reason };
 }
 
 export function pdfProtector(

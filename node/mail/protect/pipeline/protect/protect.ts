@@ -22,6 +22,7 @@ import type {
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
+import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { withoutBackscatter } from '../contracts/bounce-policy.ts';
 import type { LinePorts } from '../contracts/ports.ts';
 import { type FactsAnswer, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
@@ -182,7 +183,7 @@ function withoutEnded(group: CopyGroup, ended: ReadonlySet<string>): CopyGroup |
   return { ...group, plannedFor, recipients, encryptTo };
 }
 
-function noteOf(version: Version, isClear: boolean, made = ''): { readonly note?: string } {
+function noteOf(version: Version, isClear: boolean, made: Reason = ''): { readonly note?: Reason } {
   const { takenOut, notes = [], disarmed, signatureRemoved } = version;
   const converted = [
     ...(disarmed ? ['HTML disarmed: the message may have been altered in transit'] : []),
@@ -190,7 +191,7 @@ function noteOf(version: Version, isClear: boolean, made = ''): { readonly note?
   ];
   const taken = takenOut && isClear ? [`kept, and taken out of the mail: ${takenOut.join(', ')}`] : [];
   const all = [...taken, ...notes, ...converted, ...(made === '' ? [] : [made])];
-  return all.length === 0 ? {} : { note: all.join('; ') };
+  return all.length === 0 ? {} : { note: joinReasons(all) };
 }
 
 /** A deputy's copy that cannot be made after all: the absent one has the mail. */

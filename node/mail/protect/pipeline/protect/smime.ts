@@ -5,6 +5,7 @@
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import type { DomainSigns, TimeStampDemand } from '#domain/policy/plan.ts';
+import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseScheme, chooseSending, readPostQuantum } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { type Content, measuredContent } from '#node/formats/crypto/cms/content.ts';
@@ -173,7 +174,7 @@ function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Ite
 interface SignatureStamper {
   readonly stamp: NonNullable<SignRequest['stamp']>;
   /** For the trace, once a signature is made: why it went without. */
-  readonly note: () => { readonly note?: string };
+  readonly note: () => { readonly note?: Reason };
 }
 
 function signatureStamper(
@@ -193,6 +194,6 @@ function signatureStamper(
       without = answer.why;
       return null;
     },
-    note: () => (without === null ? {} : { note: `signed without a time stamp: ${without}` }),
+    note: () => (without === null ? {} : { note: reason('step.timestampMissing', { cause: without }) }),
   };
 }

@@ -2,10 +2,12 @@
  * The mail of an absent colleague, as the deputy gets it.
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
@@ -82,7 +84,10 @@ describe('a deputy', () => {
     assert.match(left.mails[1]!.octets.toString('latin1'), /^X-Sealgate-Status: .*status=decrypted;/m);
     const copy = left.mail.outgoing.find(({ recipients }) => recipients[0]?.address === dora);
     assert.equal(copy?.recipients[0]?.knownAs, alice, 'a report names the one whom the sender wrote to');
-    assert.match(left.mail.plans[0]!.reasons.join('\n'), /a copy for the deputy dora@example\.org/);
+    assert.match(
+      left.mail.plans[0]!.reasons.map(formatReason).join('\n'),
+      /^copy for the delegate dora@example\.org/m,
+    );
   });
 
   it('does not get what is private, what comes to both, or what only the absent one can open', async () => {

@@ -2,12 +2,14 @@
  * The profile of the German energy market: every algorithm of a mail is the one that it demands, or the mail does not leave.
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type ProfileName, partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { capabilitiesOfProfile } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
@@ -111,11 +113,11 @@ describe('the profile of the energy market', () => {
       const { mails, mail } = await stage.send(MAIL.replaceAll(market, other), [other]);
       assert.deepEqual(mails, []);
       assert.equal(mail.returned[0]?.failure, 'recipient-key-missing');
-      return mail.plans[0]!.reasons.join('\n');
+      return mail.plans[0]!.reasons.map(formatReason).join('\n');
     };
     assert.match(
       await returned(),
-      /openpgp not possible: the profile energy-market allows S\/MIME only[\s\S]*not in clear/,
+      /OpenPGP not possible: the profile energy-market allows S\/MIME only[\s\S]*not sent unencrypted/,
     );
     const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'ec.key'];
     partner.file('ec', readFileSync(join(partner.folder, 'config'), 'utf8').replace(market, other));
@@ -123,7 +125,7 @@ describe('the profile of the energy market', () => {
     await stage.importCertificate(readFileSync(join(partner.folder, 'ec.pem')));
     assert.match(
       await returned(),
-      /smime not possible: the profile energy-market needs a certificate with an RSA key/,
+      /S\/MIME not possible: the profile energy-market requires a certificate with an RSA key/,
     );
   });
 });

@@ -1,8 +1,10 @@
 /** Outlook's `winmail.dat` on its way out to partners and in to our people: what real readers show of the mail. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { gather } from '#domain/formats/mime/text.ts';
 import type { Copy } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { unpackedCopy, unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
 import {
   commonText,
@@ -50,7 +52,7 @@ describe('winmail.dat in a mail of our people', () => {
     readByPython([mails[0]!.octets])[0]!
       .files.map(({ name }) => name)
       .filter((name) => name !== 'smime.p7s');
-  const noteOf = ({ mail }: Left): string => mail.outgoing[0]?.note ?? '';
+  const noteOf = ({ mail }: Left): string => formatReason(mail.outgoing[0]?.note ?? '');
 
   it('is unpacked before the mail is signed', async () => {
     await stage.publish(rules({ do: 'sign' }));

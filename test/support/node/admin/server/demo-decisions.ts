@@ -1,4 +1,5 @@
 /** Decisions of before, as the pages show them: one that was made again, and a draft that changes some. */
+import { describeReasons, methodName, reason } from '#domain/policy/reasons.ts';
 import type {
   DecisionsPort,
   DraftComparison,
@@ -20,7 +21,12 @@ const replay: Replay = {
       ruleBook: { organisation: 'first', position: '1201' },
       rule: 'Outgoing',
       result: 'encrypted by smime, signed',
-      reasons: ['direction: outgoing', 'rule: Outgoing', 'encrypted with smime'],
+      resultCode: reason('result.encryptedSigned', { method: methodName('smime') }),
+      ...describeReasons([
+        reason('step.direction.outgoing'),
+        reason('step.rule', { rule: 'Outgoing' }),
+        reason('step.encrypted', { method: methodName('smime') }),
+      ]),
       differences: [],
       asked: [
         {
@@ -50,16 +56,24 @@ const comparison: DraftComparison = {
   groups: [
     {
       effect: 'in-clear',
-      from: { rule: 'Outgoing', result: 'encrypted by smime, signed' },
-      to: { rule: 'Press releases', result: 'in clear' },
+      from: {
+        rule: 'Outgoing',
+        result: 'encrypted by smime, signed',
+        resultCode: reason('result.encryptedSigned', { method: methodName('smime') }),
+      },
+      to: { rule: 'Press releases', result: 'in clear', resultCode: reason('result.unencrypted') },
       recipients: 3,
       looksForKey: 0,
       examples: [{ spoolId: MAIL_ID, atMs: AT_MS, recipient: bob }],
     },
     {
       effect: 'back-to-sender',
-      from: { rule: 'Outgoing', result: 'in clear' },
-      to: { rule: 'Board', result: 'back to the sender: recipient-key-missing' },
+      from: { rule: 'Outgoing', result: 'in clear', resultCode: reason('result.unencrypted') },
+      to: {
+        rule: 'Board',
+        result: 'back to the sender: recipient-key-missing',
+        resultCode: reason('result.bounced', { cause: reason('failure.recipient-key-missing') }),
+      },
       recipients: 12,
       looksForKey: 12,
       examples: [{ spoolId: MAIL_ID, atMs: AT_MS, recipient: bob }],

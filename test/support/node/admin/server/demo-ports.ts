@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import { methodName, reason } from '#domain/policy/reasons.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { OperatorRow } from '#node/admin/features/access/operators/operators-types.ts';
 import type { SessionParts } from '#node/admin/features/access/operators/sessions.ts';
@@ -776,7 +777,11 @@ export function demoPorts(state: DemoState): AdminPorts {
           recipient,
           direction: 'outgoing',
           rule: 'Outgoing',
-          actions: ['encrypted with smime', 'signed with smime as anna@example.org'],
+          actions: ['encrypted with S/MIME', 'signed with S/MIME as anna@example.org'],
+          actionCodes: [
+            reason('step.encrypted', { method: methodName('smime') }),
+            reason('step.signed', { method: methodName('smime'), signer: 'anna@example.org' }),
+          ],
           reasons: [
             {
               rule: 'Bounces to the outside',
@@ -802,6 +807,7 @@ export function demoPorts(state: DemoState): AdminPorts {
             {
               deliverTo: recipient,
               result: 'encrypted by smime, signed',
+              resultCode: reason('result.encryptedSigned', { method: methodName('smime') }),
               encryptsWith: {
                 method: 'smime',
                 name: 'CN=Petra Partner',
@@ -816,6 +822,7 @@ export function demoPorts(state: DemoState): AdminPorts {
             },
           ],
           result: 'encrypted by smime, signed',
+          resultCode: reason('result.encryptedSigned', { method: methodName('smime') }),
         })),
     },
     get signIn() {

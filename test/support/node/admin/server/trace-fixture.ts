@@ -1,7 +1,9 @@
 /** Journals of a few mails, as the processes write them, for the trace index and the page. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { describeReasons, methodName, reason } from '#domain/policy/reasons.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 
 export const MAIL_ID = 'gateway-1.1.01JDC0A0000000000000000001';
@@ -73,7 +75,12 @@ export const journals = {
         {
           recipient: 'petra@partner.example',
           rule: 'Outgoing',
-          reasons: ['direction: outgoing', 'rule: Outgoing', 'encrypted with smime', 'signed with smime'],
+          ...describeReasons([
+            reason('step.direction.outgoing'),
+            reason('step.rule', { rule: 'Outgoing' }),
+            reason('step.encrypted', { method: methodName('smime') }),
+            reason('step.signed', { method: methodName('smime'), signer: 'anna@example.org' }),
+          ]),
           end: 'delivered',
           why: '',
           copies: [
@@ -83,13 +90,16 @@ export const journals = {
         {
           recipient: 'lea@liberty.example',
           rule: 'Outgoing',
-          reasons: [
-            'direction: outgoing',
-            'rule: Outgoing',
-            'smime not possible: no certificate is known',
-            'encrypted with openpgp',
-            'signed with openpgp',
-          ],
+          ...describeReasons([
+            reason('step.direction.outgoing'),
+            reason('step.rule', { rule: 'Outgoing' }),
+            reason('step.methodUnavailable', {
+              method: methodName('smime'),
+              cause: reason('cause.noCertificate'),
+            }),
+            reason('step.encrypted', { method: methodName('openpgp') }),
+            reason('step.signed', { method: methodName('openpgp'), signer: 'anna@example.org' }),
+          ]),
           end: 'delivered',
           why: '',
           copies: [
@@ -113,6 +123,7 @@ export const journals = {
         {
           recipient: 'otto@old.example',
           rule: 'Outgoing',
+          // As recorded by a version before reason codes.
           reasons: [
             'direction: outgoing',
             'rule: Outgoing',

@@ -316,9 +316,9 @@ describe('policy', () => {
     const explained = (sender: string): Promise<string> =>
       good(run('policy', 'explain', '--sender', sender, '--recipient', bob));
     for (const sender of ['withdrawn@example.org', 'Withdrawn@Example.org']) {
-      assert.match(await explained(sender), /signed with smime/); // Gets a seat by the first mail.
+      assert.match(await explained(sender), /signed with S\/MIME/); // Gets a seat by the first mail.
       await good(run('people', 'enroll', 'withdrawn@example.org', '--name', 'W'));
-      assert.match(await explained(sender), /signed with smime/);
+      assert.match(await explained(sender), /signed with S\/MIME/);
       await good(run('people', 'withdraw', 'withdrawn@example.org', '--reason', 'left'));
       const out = await explained(sender);
       assert.match(

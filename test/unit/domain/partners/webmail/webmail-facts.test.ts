@@ -1,16 +1,19 @@
 /** For whom a mailbox can be filled, as rules ask it. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
 import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 
 const base: Parameters<typeof webmailFactsOf>[0] = {
   ...{ sender: 'alice@example.org', senderIsOurs: true, zone: 'inside', servers: 1, receivedAt: 100 },
   account: webmailAccountDecider.zero,
   policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' },
 };
-const whyNot = (change: Partial<typeof base>): string => webmailFactsOf({ ...base, ...change }).whyNot;
+const whyNot = (change: Partial<typeof base>): string =>
+  formatReason(webmailFactsOf({ ...base, ...change }).whyNot);
 
 describe('a mailbox', () => {
   it('is possible for a partner who has none yet', () => {
@@ -30,7 +33,7 @@ describe('a mailbox', () => {
     const closed = (by: 'gateway' | 'operator') => {
       return { ...webmailAccountDecider.zero, status: 'closed' as const, closed: { by, at: 100 } };
     };
-    assert.equal(whyNot({ account: closed('gateway') }), 'the partner did not register in time');
+    assert.equal(whyNot({ account: closed('gateway') }), 'the recipient did not register in time');
     assert.equal(whyNot({ account: closed('gateway'), receivedAt: 101 }), '');
     assert.equal(whyNot({ account: closed('operator') }), '');
   });

@@ -1,6 +1,8 @@
 /** One mail's story for people: its moments in order, and the one thing that decided for each recipient. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { describeReasons, methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 import { traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import { type PlainAnswer, plainAnswer } from '#node/admin/features/mail/messages/explain-outcome.ts';
 import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
@@ -146,6 +148,23 @@ describe('why a recipient got it as it left', () => {
     const before = ['already encrypted by the sender: not encrypted twice'];
     assert.equal(answer({ reasons: before, ...left('clear') }).kind, 'encrypted-before');
     assert.equal(answer({ reasons: ['direction: internal'], ...left('untouched') }).kind, 'inside');
+  });
+
+  it('is the same for a trace with reason codes', () => {
+    const of = (...steps: Reason[]) => answer({ ...describeReasons(steps), ...left('clear') });
+    const noKey = reason('step.methodUnavailable', {
+      method: methodName('smime'),
+      cause: reason('cause.noCertificate'),
+    });
+    assert.deepEqual(of(noKey, reason('step.noEncryption.clear')), {
+      kind: 'not-possible',
+      missing: ['smime'],
+      rule: 'R',
+    });
+    assert.equal(of(reason('step.alreadyEncrypted')).kind, 'encrypted-before');
+    assert.equal(of(reason('step.meeting.untouched')).kind, 'meeting');
+    assert.equal(of(reason('step.meetingWarning')).kind, 'not-asked');
+    assert.equal(of(reason('step.direction.internal')).kind, 'inside');
   });
 
   it('tells a bounce by a rule from a message that matches no rule', () => {

@@ -1,7 +1,9 @@
 /** What is remembered of key servers: who knew nothing, who is silent, what came too late, what a mail has had already. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { findKeys } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
@@ -57,7 +59,7 @@ describe('a key server', () => {
     assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
     await found.ask('Server', 'bob+news@partner.example', 1000);
     assert.deepEqual(found.sourcesFor(bob, methods), []);
-    assert.equal(found.saidOf(bob), 'Server: knows none');
+    assert.equal(formatReason(found.saidOf(bob)), 'Server: no key found');
     stage.nowMs += HOUR;
     assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
   });

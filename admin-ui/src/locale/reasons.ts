@@ -1,0 +1,33 @@
+/** Translates the server's reason codes with the catalogue that the server itself uses (`reasons.json`). */
+import type { TFunction } from 'i18next';
+
+/** The server's `Reason`, with the lists that may appear among its parameters. */
+type Value =
+  | string
+  | number
+  | readonly Value[]
+  | { readonly code: string; readonly params?: Readonly<Record<string, Value>> };
+
+/** `english` is shown if there is no code (an earlier version wrote the record) or the code is unknown (a later one did). */
+export function reasonText(value: Value | undefined, english: string, t: TFunction): string {
+  let isKnown = true;
+  const format = (one: Value): string => {
+    if (typeof one !== 'object') return String(one);
+    if (!('code' in one)) return one.map(format).join(', ');
+    // Filled in a single pass, so that placeholders inside a value (a rule name) are never expanded.
+    const template = t(one.code, { defaultValue: '', skipInterpolation: true });
+    if (template === '') isKnown = false;
+    return template.replace(/\{\{(\w+)\}\}/g, (_, name: string) => format(one.params?.[name] ?? ''));
+  };
+  const text = value === undefined ? english : format(value);
+  return isKnown ? text : english;
+}
+
+/** The outcome of a dry run, replay or draft comparison. */
+export function resultText(
+  { result, resultCode }: { result: string; resultCode?: Value },
+  t: TFunction,
+): string {
+  const text = reasonText(resultCode, result, t);
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

@@ -1,0 +1,50 @@
+/**
+ * The reasons for a decision, as codes with parameters. Their texts are in `locales/<language>/admin/reasons.json`.
+ * Pure.
+ */
+import { type CodeOf, createFormatter, type Message, type Params } from '#domain/kernel/text/message.ts';
+import catalogue from '#locales/en/admin/reasons.json' with { type: 'json' };
+
+type ReasonCode = CodeOf<typeof catalogue>;
+
+/** A string has no translation: an error from another system, or a reason that was stored before reasons had codes. */
+export type Reason = Message | string;
+
+export const reason = (code: ReasonCode, params?: Params): Message => (params ? { code, params } : { code });
+
+/** Joined with commas. */
+export const reasonList = (items: readonly Reason[]): Reason =>
+  items.length === 1 ? items[0]! : reason('step.list', { items });
+
+/** Joined with semicolons; empty if there are none. */
+export const joinReasons = (items: readonly Reason[]): Reason =>
+  items.length === 0 ? '' : items.reduce((first, rest) => reason('step.sequence', { first, rest }));
+
+export const methodName = (method: keyof typeof catalogue.method): Message => reason(`method.${method}`);
+
+/** Removes duplicates, comparing by value. */
+export const uniqueReasons = (reasons: readonly Reason[]): Reason[] =>
+  reasons.length < 2 ? [...reasons] : [...new Map(reasons.map((one) => [JSON.stringify(one), one])).values()];
+
+const format = createFormatter(catalogue);
+
+/** In English. */
+export const formatReason = (one: Reason): string =>
+  typeof one === 'string' ? one : format(one.code as ReasonCode, one.params);
+
+/** The form in which traces and the API carry reasons: English text, which every version can show, and the codes in the same order. */
+export const describeReasons = (
+  reasonCodes: readonly Reason[],
+): { reasons: string[]; reasonCodes: readonly Reason[] } => ({
+  reasons: reasonCodes.map(formatReason),
+  reasonCodes,
+});
+
+/** Why a message was quarantined or bounced. `stored` is a failure code, possibly followed by details, or an operator's own text. */
+export function failureReason(stored: string): Reason {
+  if (Object.hasOwn(catalogue.failure, stored)) return { code: `failure.${stored}` };
+  const [, code = '', detail = ''] = /^([a-z-]+)([:,] .*)$/s.exec(stored) ?? [];
+  return Object.hasOwn(catalogue.failure, code)
+    ? reason('result.detail', { failure: { code: `failure.${code}` }, detail })
+    : stored;
+}

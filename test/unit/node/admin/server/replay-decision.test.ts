@@ -1,0 +1,57 @@
+/** Replay compares decisions, not their wording. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { compileRuleBook } from '#domain/policy/compile.ts';
+import { decideWatched, decisionIn, decisionText } from '#domain/policy/decision-record.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { describeReasons, reason } from '#domain/policy/reasons.ts';
+import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { replayDecision, type TracedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
+import { mail, partner } from '../../../domain/policy/facts.ts';
+
+const actions = [{ do: 'encrypt', methods: ['smime'], otherwise: 'hold' }];
+const parsed = readRuleBook({
+  version: 1,
+  rules: [{ name: 'All', when: { all: [] }, passes: [{ actions }] }],
+});
+assert.ok('book' in parsed);
+const { book } = parsed;
+const ruleBook = { organisation: 'first', position: '1' };
+const recipient = {
+  ...partner,
+  possible: { smime: false, openpgp: false, pdf: false },
+  impossibleBecause: { smime: 'no certificate known', openpgp: 'no key known', pdf: '' },
+};
+const facts = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: [] };
+const { view, plans } = decideWatched(() => compileRuleBook(book), facts, []);
+const plan = plans[0]!;
+
+function differences(recorded: RecipientPlan, trace: Pick<TracedDecision, 'reasons' | 'reasonCodes'>) {
+  const record = { spoolId: 'a', atMs: 1, position: '1', words: 1, ruleBooks: [ruleBook] };
+  const line = decisionText({ ...record, view, plans: [recorded] });
+  const traced = [{ recipient: recipient.address, rule: 'All', ruleBook, ...trace }];
+  const [replayed] = replayDecision(decisionIn(line), new Map([['1', book]]), traced);
+  return replayed?.differences.map(({ what }) => what);
+}
+
+it('compares reasons by their codes', () => {
+  const trace = describeReasons(plan.reasons);
+  assert.deepEqual(differences(plan, { ...trace, reasons: ['another wording'] }), []);
+  const other = [...plan.reasons.slice(0, -1), reason('step.unchanged')];
+  assert.deepEqual(differences({ ...plan, reasons: other }, trace), ['reasons']);
+  assert.deepEqual(differences(plan, describeReasons(other)), ['trace']);
+});
+
+it('ignores the wording of a record from before reason codes, but nothing else', () => {
+  const reasons = [
+    'direction: outgoing',
+    'rule: All',
+    'smime not possible: no certificate known',
+    'no encryption possible, the rule says: hold',
+  ];
+  const legacy = { ...plan, reasons };
+  assert.deepEqual(differences(legacy, { reasons }), []);
+  assert.deepEqual(differences(legacy, { reasons: reasons.slice(1) }), ['trace']);
+  assert.deepEqual(differences({ ...legacy, end: { kind: 'deleted' } }, { reasons }), ['result']);
+  assert.deepEqual(differences({ ...legacy, keysApart: ['smime'] }, { reasons }), ['details']);
+});
