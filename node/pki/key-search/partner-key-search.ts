@@ -5,20 +5,20 @@
  * then every lookup reports that failure at once. An answer that comes too late for its message is kept for the next attempt.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
-import { askSource, isKeyServer } from './sources.ts';
 import { createHash } from 'node:crypto';
-import { joinReasons, reason, type Reason } from '#domain/policy/reasons.ts';
-import { nothing, type SourceAnswer } from './lookup-result.ts';
-import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { setTimeout as wait } from 'node:timers/promises';
-import { sourcesFor, type KeySource } from '#domain/pki/partners/key-search.ts';
-import { type FetchPort } from '#node/platform/fetch/port.ts';
-import { type KeysPort } from '#node/pki/keys/port.ts';
-import { type Message } from '#domain/kernel/text/message.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { type SignMethod } from '#domain/policy/facts.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import type { Message } from '#domain/kernel/text/message.ts';
+import { type KeySource, sourcesFor } from '#domain/pki/partners/key-search.ts';
+import type { SignMethod } from '#domain/policy/facts.ts';
+import { joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { nothing, type SourceAnswer } from './lookup-result.ts';
+import { askSource, isKeyServer } from './sources.ts';
 
 const ASKED_MS = 3_600_000; // A partner who is told to publish his key is written to again within the hour.
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.

@@ -1,18 +1,19 @@
 /** The decision about a mail, made again with the rules of that time: the same, or not; and each condition with what it saw. */
-import { ActionButton } from '../../components/buttons.tsx';
-import { BodyText, Hint, ItemTitle } from '../../components/text.tsx';
-import { Card } from '../../components/surface.tsx';
-import { EvaluatedRules } from '../policy/evaluated-rules.tsx';
+
 import { Group, Stack } from '@mantine/core';
-import { Notice } from '../../components/notice.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
-import { api } from '../../api/client.ts';
-import { formatDateTime } from '../../components/time.tsx';
-import { resultText } from '../../locale/reasons.ts';
-import { type MessageTrace, type Replay } from '../../api/types.ts';
-import { useAction } from '../../components/use-action.ts';
-import { useCan } from '../../auth/use-session.ts';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { MessageTrace, Replay } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { ActionButton } from '../../components/buttons.tsx';
+import { StatusBadge } from '../../components/mark.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { Card } from '../../components/surface.tsx';
+import { BodyText, Hint, ItemTitle } from '../../components/text.tsx';
+import { formatDateTime } from '../../components/time.tsx';
+import { useAction } from '../../components/use-action.ts';
+import { resultText } from '../../locale/reasons.ts';
+import { EvaluatedRules } from '../policy/evaluated-rules.tsx';
 
 export function ReplayCard({ mail }: { mail: MessageTrace }) {
   const { t } = useTranslation();

@@ -1,19 +1,20 @@
 /** What the draft would have changed for the mails of the last days, the worst first, before it is published. */
-import { BodyText, Hint } from '../../components/text.tsx';
+
 import { Button, Group, List, Select, Stack, Text } from '@mantine/core';
-import { Card } from '../../components/surface.tsx';
-import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { api } from '../../api/client.ts';
-import { formatDateTime } from '../../components/time.tsx';
-import { resultText } from '../../locale/reasons.ts';
-import { runs } from '../../components/buttons.tsx';
-import { type DraftComparison as Comparison } from '../../api/types.ts';
-import { useAction } from '../../components/use-action.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { useForm } from '../../components/use-form.ts';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { DraftComparison as Comparison } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { runs } from '../../components/buttons.tsx';
+import { TextLink } from '../../components/links.tsx';
+import { StatusBadge, type Tone } from '../../components/mark.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { Card } from '../../components/surface.tsx';
+import { BodyText, Hint } from '../../components/text.tsx';
+import { formatDateTime } from '../../components/time.tsx';
+import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
+import { resultText } from '../../locale/reasons.ts';
 
 const COUNTS = ['100', '1000', '10000'] as const;
 const DAYS = ['1', '7', '30', '90'] as const;

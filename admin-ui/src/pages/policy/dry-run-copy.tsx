@@ -1,9 +1,10 @@
 /** One mail that would leave: to whom, protected with which keys, and what everybody on its way could read. */
-import { BodyText, RowTitle } from '../../components/text.tsx';
+
 import { Stack } from '@mantine/core';
-import { resultText } from '../../locale/reasons.ts';
-import { type DryRunDecision } from '../../api/types.ts';
 import { useTranslation } from 'react-i18next';
+import type { DryRunDecision } from '../../api/types.ts';
+import { BodyText, RowTitle } from '../../components/text.tsx';
+import { resultText } from '../../locale/reasons.ts';
 
 type Tried = DryRunDecision['copies'][number];
 

@@ -1,13 +1,13 @@
 /** What the stage `stamp` gives to those that sign and encrypt. */
 
-import { type CopyGroup } from '#domain/mail/groups.ts';
-import { type FailureName } from '#domain/kernel/outcome.ts';
-import { type MailboxAnswer, type PdfPasswordAnswer, type RecipientKeys } from './requests.ts';
-import { type MailboxCopy, type PlannedMail, type Version } from '#domain/mail/stages.ts';
-import { type PdfMailbox } from '#node/pki/keys/restricted-ports.ts';
-import { type Reason } from '#domain/policy/reasons.ts';
-import { type SignMethod } from '#domain/policy/facts.ts';
-import { type SmallFile } from '#domain/formats/mime/attach-files.ts';
+import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
+import type { FailureName } from '#domain/kernel/outcome.ts';
+import type { CopyGroup } from '#domain/mail/groups.ts';
+import type { MailboxCopy, PlannedMail, Version } from '#domain/mail/stages.ts';
+import type { SignMethod } from '#domain/policy/facts.ts';
+import type { Reason } from '#domain/policy/reasons.ts';
+import type { PdfMailbox } from '#node/pki/keys/restricted-ports.ts';
+import type { MailboxAnswer, PdfPasswordAnswer, RecipientKeys } from './requests.ts';
 
 export type KeyFiles = Readonly<Record<SignMethod, readonly SmallFile[]>>;
 
