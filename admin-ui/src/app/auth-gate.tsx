@@ -2,15 +2,17 @@
 
 import { Center, Loader, Stack } from '@mantine/core';
 import { Outlet } from '@tanstack/react-router';
-import { lazy, Suspense, useState } from 'react';
+import { lazy, Suspense, useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { setConfirmationPrompt } from '../api/confirmation.ts';
 import { AT } from '../api/past.ts';
-import { Confirmations } from '../auth/confirmations.tsx';
-import { NewPasswordPage } from '../auth/new-password-page.tsx';
+import { invalidate, SESSION_KEY } from '../api/query-client.ts';
+import { PasswordForm } from '../auth/password-form.tsx';
 import { RETURNED } from '../auth/provider-redirect.ts';
 import { SignInPage } from '../auth/sign-in-page.tsx';
 import { SessionContext, useSessionQuery } from '../auth/use-session.ts';
 import { ErrorNotice } from '../components/notice.tsx';
+import { PageHeader } from '../components/surface.tsx';
 import { Shell } from './shell.tsx';
 
 const PastPages = lazy(() => import('./past-pages.tsx'));
@@ -71,5 +73,40 @@ function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
     <Shell>
       <Outlet />
     </Shell>
+  );
+}
+
+const ConfirmDialog = lazy(() => import('../auth/confirm-dialog.tsx'));
+
+/** Shows the one dialog in which operators prove again who they are, whenever a call is waiting for that. */
+function Confirmations() {
+  const [resolve, setResolve] = useState<{ give(isConfirmed: boolean): void } | null>(null);
+  useEffect(() => {
+    let pending: PromiseWithResolvers<boolean> | null = null;
+    const give = (isConfirmed: boolean): void => {
+      pending?.resolve(isConfirmed);
+      pending = null;
+      setResolve(null);
+    };
+    setConfirmationPrompt(() => {
+      pending ??= Promise.withResolvers();
+      setResolve({ give });
+      return pending.promise;
+    });
+    return () => give(false);
+  }, []);
+  return <Suspense>{resolve && <ConfirmDialog onAnswer={resolve.give} />}</Suspense>;
+}
+
+/** The first password was made by the machine and seen by others: before anything else the operator sets another. */
+function NewPasswordPage() {
+  const { t } = useTranslation();
+  return (
+    <Center mih="100vh" p="md" component="main">
+      <Stack w="100%" maw={420}>
+        <PageHeader title={t('newPassword.title')} lead={t('newPassword.lead')} />
+        <PasswordForm onChanged={() => void invalidate(SESSION_KEY)} />
+      </Stack>
+    </Center>
   );
 }

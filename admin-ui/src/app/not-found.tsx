@@ -1,8 +1,12 @@
-/** An address that leads nowhere. */
+/** Pages for an unknown URL and for an unexpected error. */
+
+import { Button, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { ButtonLink } from '../components/links.tsx';
-import { PageHeader } from '../components/page-head.tsx';
+import { Notice } from '../components/notice.tsx';
+import { PageHeader } from '../components/surface.tsx';
 
+/** An address that leads nowhere. */
 export function NotFound() {
   const { t } = useTranslation();
   return (
@@ -11,5 +15,18 @@ export function NotFound() {
       lead={t('notFound.text')}
       actions={<ButtonLink to="/">{t('notFound.home')}</ButtonLink>}
     />
+  );
+}
+
+/** A fault of the page itself: said plainly, with the one thing that helps. */
+export function UnexpectedError({ error }: { error: unknown }) {
+  const { t } = useTranslation();
+  return (
+    <Stack p="md" align="flex-start">
+      <Notice tone="bad" title={t('unexpected.title')}>
+        {t('unexpected.text')} ({error instanceof Error ? error.message : String(error)})
+      </Notice>
+      <Button onClick={() => location.reload()}>{t('unexpected.reload')}</Button>
+    </Stack>
   );
 }

@@ -1,12 +1,14 @@
 /** The frame around every page: where one is, where one can go, who one is. */
 
 import { AppShell, Box, Burger, FocusTrap, Group, ScrollArea, Stack } from '@mantine/core';
+import { useMediaQuery, useWindowEvent } from '@mantine/hooks';
 import {
   IconBook2,
   IconCertificate,
   IconChecks,
   IconFileText,
   IconHeartbeat,
+  IconHistory,
   IconInbox,
   IconListDetails,
   IconLogout,
@@ -19,18 +21,17 @@ import {
   IconUsers,
 } from '@tabler/icons-react';
 import { Link, Navigate, useLocation } from '@tanstack/react-router';
-import type { ReactNode } from 'react';
+import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { AT } from '../api/past.ts';
-import { useSession, useSignOut } from '../auth/use-session.ts';
-import { SubtleButton } from '../components/buttons.tsx';
+import { useCan, useSession, useSignOut } from '../auth/use-session.ts';
+import { RowButton, SubtleButton } from '../components/buttons.tsx';
 import { Logo } from '../components/logo.tsx';
+import { Notice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
+import { PageHeader } from '../components/surface.tsx';
 import { Caption } from '../components/text.tsx';
 import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
-import { Forbidden } from './forbidden.tsx';
-import { PastButton } from './past-button.tsx';
-import { usePhoneMenu } from './use-phone-menu.ts';
 
 const PLACES = [
   { to: '/', name: 'overview', icon: IconHeartbeat, needs: 'status.overview' },
@@ -154,5 +155,49 @@ export function Shell({ children }: { children: ReactNode }) {
         </Stack>
       </AppShell.Main>
     </AppShell>
+  );
+}
+
+const DESKTOP_QUERY = '(min-width: 48em)'; // The library's `sm`.
+
+/** On a phone the menu lies over the page or is out of sight. Escape closes it, and the focus goes back to its button. */
+function usePhoneMenu() {
+  const isPhone = !useMediaQuery(DESKTOP_QUERY, true, { getInitialValueInEffect: false });
+  const [isWanted, setWanted] = useState(false);
+  const burger = useRef<HTMLButtonElement>(null);
+  const opened = isPhone && isWanted;
+  const close = (): void => {
+    if (opened) burger.current?.focus();
+    setWanted(false);
+  };
+  useWindowEvent('keydown', ({ key }) => key === 'Escape' && close());
+  return { opened, isAway: isPhone && !opened, burger, open: () => setWanted(true), close };
+}
+
+const MomentDialog = lazy(() => import('./moment-dialog.tsx'));
+
+/** In the menu, for those who may look at the past. */
+function PastButton() {
+  const { t } = useTranslation();
+  const [opened, setOpened] = useState(false);
+  if (!useCan()('audit.moment')) return null;
+  return (
+    <>
+      <RowButton leftSection={<IconHistory size={16} aria-hidden />} onClick={() => setOpened(true)}>
+        {t('past.open')}
+      </RowButton>
+      <Suspense>{opened && <MomentDialog onClose={() => setOpened(false)} />}</Suspense>
+    </>
+  );
+}
+
+/** In place of a page that the menu does not offer to this operator. */
+function Forbidden({ title }: { title: string }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <PageHeader title={title} />
+      <Notice tone="calm" title={t('error.forbidden')} />
+    </>
   );
 }

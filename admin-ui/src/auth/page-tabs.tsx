@@ -1,6 +1,5 @@
 /** Pages that belong together, as tabs above each of them: those that this operator may see. */
-import type { TabsProps } from '@mantine/core';
-import { Stack, Tabs } from '@mantine/core';
+import { Stack, Tabs, type TabsProps } from '@mantine/core';
 import { Link, type LinkProps, Navigate } from '@tanstack/react-router';
 import type { ComponentType } from 'react';
 import { useTranslation } from 'react-i18next';

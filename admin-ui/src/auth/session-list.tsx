@@ -3,9 +3,8 @@ import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';
 import { SubtleButton } from '../components/buttons.tsx';
-import { StatusBadge } from '../components/mark.tsx';
 import { RowList } from '../components/row-list.tsx';
-import { Caption, RowTitle } from '../components/text.tsx';
+import { Caption, RowTitle, StatusBadge } from '../components/text.tsx';
 import { formatDateTime } from '../components/time.tsx';
 
 type Row = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & { readonly isThis?: boolean };

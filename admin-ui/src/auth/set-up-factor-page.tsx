@@ -1,7 +1,7 @@
 /** The policy demands a second factor, and this operator has none: nothing else comes first. */
 import { Button, Center, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { PageHeader } from '../components/page-head.tsx';
+import { PageHeader } from '../components/surface.tsx';
 import { OwnFactors } from './own-factors.tsx';
 import { useSignOut } from './use-session.ts';
 

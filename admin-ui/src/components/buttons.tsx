@@ -1,6 +1,7 @@
 /** The button styles that recur on every page. */
-import { ActionIcon, Button, type ButtonProps, type ElementProps, Group } from '@mantine/core';
+import { ActionIcon, Button, type ButtonProps, CopyButton, type ElementProps, Group } from '@mantine/core';
 import { type Icon, IconPlus } from '@tabler/icons-react';
+import { useTranslation } from 'react-i18next';
 import { ErrorNotice } from './notice.tsx';
 
 type Props = ButtonProps & ElementProps<'button', keyof ButtonProps>;
@@ -51,5 +52,17 @@ export function ActionButton({ action, ...props }: Props & { action: RunnableAct
       </Group>
       <ErrorNotice error={action.error} />
     </>
+  );
+}
+
+/** Puts a text into the clipboard, and says so for a moment. */
+export function CopyTextButton({ text }: { text: string }) {
+  const { t } = useTranslation();
+  return (
+    <CopyButton value={text}>
+      {({ copied, copy }) => (
+        <SecondaryButton onClick={copy}>{t(copied ? 'copied' : 'copy')}</SecondaryButton>
+      )}
+    </CopyButton>
   );
 }

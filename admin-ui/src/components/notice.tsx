@@ -6,7 +6,7 @@ import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { isApiError } from '../api/client.ts';
 import { errorText } from '../api/error-text.ts';
-import type { Tone } from './mark.tsx';
+import type { Tone } from './text.tsx';
 
 const ICONS = {
   good: IconCircleCheck,

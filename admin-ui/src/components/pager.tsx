@@ -1,6 +1,7 @@
-/** Back and forth in a long list. */
+/** Controls for moving through a long list. */
 import { Group, Pagination } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from './buttons.tsx';
 import { Hint } from './text.tsx';
 
 interface PagerProps {
@@ -26,6 +27,27 @@ export function Pager({ page, total, pageRows, onPage }: PagerProps) {
           getControlProps={(control) => ({ 'aria-label': t(`pager.${control}`) })}
         />
       )}
+    </Group>
+  );
+}
+
+interface MoreButtonProps {
+  readonly label: string;
+  readonly query: {
+    readonly hasNextPage: boolean;
+    readonly isFetchingNextPage: boolean;
+    fetchNextPage(): Promise<unknown>;
+  };
+}
+
+/** Below a list that grows: its next rows, while there are any. */
+export function MoreButton({ label, query }: MoreButtonProps) {
+  if (!query.hasNextPage) return null;
+  return (
+    <Group justify="center">
+      <SecondaryButton loading={query.isFetchingNextPage} onClick={() => void query.fetchNextPage()}>
+        {label}
+      </SecondaryButton>
     </Group>
   );
 }

@@ -5,8 +5,7 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
 import { ReasonDialog } from './form-dialog.tsx';
-import type { Form } from './use-form.ts';
-import { useForm } from './use-form.ts';
+import { type Form, useForm } from './use-form.ts';
 
 interface PolicyFormProps<Policy extends object> {
   /** In force. Give the form a `key` that changes with it. */

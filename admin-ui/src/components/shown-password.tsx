@@ -1,6 +1,6 @@
 /** A password in the clear, to be read or copied. */
 import { Code, Group } from '@mantine/core';
-import { CopyTextButton } from './copy-text-button.tsx';
+import { CopyTextButton } from './buttons.tsx';
 
 export function RevealedSecret({ password }: { password: string }) {
   return (

@@ -1,6 +1,17 @@
-/** A bordered area of a page with an optional heading. */
-import { Box, Group, Stack, type StackProps, Title } from '@mantine/core';
-import { type ReactNode, useId } from 'react';
+/** The building blocks of a page: header, surfaces, empty states and key figures. */
+import {
+  Box,
+  Group,
+  EmptyState as MantineEmptyState,
+  Stack,
+  type StackProps,
+  Text,
+  Title,
+} from '@mantine/core';
+import { type ReactNode, useEffect, useId } from 'react';
+import { focusHeading } from './focus.ts';
+import { Hint } from './text.tsx';
+import { formatNumber } from './time.tsx';
 
 interface SurfaceProps {
   readonly title?: string;
@@ -10,6 +21,7 @@ interface SurfaceProps {
   readonly children: ReactNode;
 }
 
+/** A bordered area of a page with an optional heading. */
 export function Surface({ title, aside, flush = false, children }: SurfaceProps) {
   const id = useId();
   return (
@@ -42,5 +54,73 @@ export function Card({
         {children}
       </Stack>
     </Surface>
+  );
+}
+
+interface PageHeaderProps {
+  readonly title: string;
+  readonly lead?: ReactNode;
+  readonly actions?: ReactNode;
+}
+
+/** Title of a page, one sentence that says what it is for, and its actions. */
+export function PageHeader({ title, lead, actions }: PageHeaderProps) {
+  useEffect(() => {
+    document.title = `${title} · Sealgate`;
+  }, [title]);
+  return (
+    <Group justify="space-between" align="flex-end" gap="md">
+      <Stack gap={4} maw={680}>
+        <Title order={1} className="sg-long" ref={focusHeading}>
+          {title}
+        </Title>
+        {lead !== undefined && <Text c="dimmed">{lead}</Text>}
+      </Stack>
+      {actions !== undefined && <Group gap="sm">{actions}</Group>}
+    </Group>
+  );
+}
+
+interface EmptyStateProps {
+  readonly icon: ReactNode;
+  readonly title: string;
+  readonly children: ReactNode;
+  readonly action?: ReactNode;
+}
+
+/** An empty list that says what will stand here and how to begin. */
+export function EmptyState({ icon, title, children, action }: EmptyStateProps) {
+  return (
+    <MantineEmptyState
+      icon={icon}
+      title={title}
+      description={children}
+      py="xl"
+      px="md"
+      withIndicatorBackground
+    >
+      {action !== undefined && <MantineEmptyState.Actions>{action}</MantineEmptyState.Actions>}
+    </MantineEmptyState>
+  );
+}
+
+/** A number with its name, large enough to be seen at once. */
+export function Figure({
+  name,
+  value,
+  children,
+}: {
+  name: string;
+  value: number | string;
+  children?: ReactNode;
+}) {
+  return (
+    <Stack className="sg-surface sg-figure" p="md" gap={4}>
+      <Hint>{name}</Hint>
+      <Text fz={28} fw={650} lh={1.1} style={{ fontVariantNumeric: 'tabular-nums' }}>
+        {typeof value === 'number' ? formatNumber(value) : value}
+      </Text>
+      {children}
+    </Stack>
   );
 }

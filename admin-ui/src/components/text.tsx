@@ -1,4 +1,4 @@
-/** The text styles that recur on every page. */
+/** The text styles and status badges that recur on every page. */
 import { DataList, Text, type TextProps } from '@mantine/core';
 import type { AriaAttributes, AriaRole, ReactNode } from 'react';
 
@@ -50,4 +50,22 @@ export function Problems({ problems }: { problems: readonly string[] }) {
       {problem}
     </BodyText>
   ));
+}
+
+export type Tone = 'good' | 'warn' | 'bad' | 'calm' | 'none';
+
+interface StatusBadgeProps {
+  readonly tone: Tone;
+  /** A whole sentence, which may take several lines. */
+  readonly wraps?: boolean;
+  readonly children: ReactNode;
+}
+
+/** A coloured dot and a word: the state of a thing, readable without the colour. */
+export function StatusBadge({ tone, wraps = false, children }: StatusBadgeProps) {
+  return (
+    <span className="sg-mark" data-tone={tone} data-wraps={wraps || undefined}>
+      {children}
+    </span>
+  );
 }

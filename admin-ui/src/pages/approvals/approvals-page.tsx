@@ -1,20 +1,22 @@
 /** Two persons' consent: what waits for a second operator, what was decided lately, and for what it is demanded. */
-import { Stack } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { IconUsers } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
+import { Fragment, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { approvalsQuery } from '../../api/queries.ts';
 import type { ApprovalRow } from '../../api/types.ts';
-import { EmptyState } from '../../components/empty-state.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
+import { certificateLink, TextLink } from '../../components/links.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
+import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { ApprovalPolicyCard } from './approval-policy-card.tsx';
-import { type ApprovalDecision, ApprovalItem } from './approval-row.tsx';
 
 const REFRESH_MS = 10_000; // Who asked waits for the other one on this page.
 const PAST_ROWS = 50; // The gateway gives no more.
@@ -89,5 +91,108 @@ function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null
       success={t(`approvals.${decision}.done`)}
       invalidates={[['approvals']]}
     />
+  );
+}
+
+interface ApprovalDecision {
+  readonly row: ApprovalRow;
+  readonly decision: 'approve' | 'decline';
+}
+
+const TONES: Record<ApprovalRow['state'], Tone> = {
+  waiting: 'warn',
+  approved: 'good',
+  declined: 'bad',
+  used: 'none',
+  ended: 'none',
+};
+
+const PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
+  draft: '/rules',
+  rulesBefore: '/rules',
+  mails: '/mails/held',
+  pastRule: '/mails/held',
+};
+
+const nameOf = (actor: string): string => actor.replace('operator/', '');
+
+/** One request for consent: what exactly, who asked and why, until when, and what can be done with it. */
+function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: ApprovalDecision): void }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { decision, state } = row;
+  const isOpen = state === 'waiting' || state === 'approved';
+  const decides = isOpen && can('approvals.decide');
+  return (
+    <div className="sg-row">
+      <Group justify="space-between" align="flex-start" gap="sm">
+        <RowTitle>{t(`guardedAct.${row.act}`, row.act)}</RowTitle>
+        <StatusBadge tone={TONES[state]}>{t(`approvals.state.${state}`)}</StatusBadge>
+      </Group>
+      <Stack gap={2} mt={4}>
+        {Object.entries(row.about).map(([name, value]) => (
+          <LongText key={name}>
+            {t(`approvals.about.${name}`, name)}:{' '}
+            {value.split(', ').map((one, index) => (
+              <Fragment key={one}>
+                {index > 0 && ', '}
+                <AboutValue name={name} value={one} />
+              </Fragment>
+            ))}
+          </LongText>
+        ))}
+        <LongText>
+          {t('approvals.askedBy', {
+            by: nameOf(row.askedBy),
+            at: formatDateTime(row.askedAtMs),
+          })}
+          : “{row.reason}”
+        </LongText>
+        {decision && (
+          <LongText>
+            {t(state === 'declined' ? 'approvals.declinedBy' : 'approvals.approvedBy', {
+              by: nameOf(decision.by),
+              at: formatDateTime(decision.atMs),
+            })}
+            : “{decision.reason}”
+          </LongText>
+        )}
+        {isOpen && <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs) })}</Caption>}
+      </Stack>
+      {state === 'approved' && row.isOwn && <BodyText mt="xs">{t('approvals.yourTurn')}</BodyText>}
+      {decides && (row.mayApprove || row.isOwn) && (
+        <Group gap="xs" mt="sm">
+          {state === 'waiting' && row.mayApprove && (
+            <Button size="compact-sm" onClick={() => onDecide({ row, decision: 'approve' })}>
+              {t('approvals.approve.action')}
+            </Button>
+          )}
+          <RowButton onClick={() => onDecide({ row, decision: 'decline' })}>
+            {t(row.isOwn ? 'approvals.takeBack' : 'approvals.decline.action')}
+          </RowButton>
+        </Group>
+      )}
+    </div>
+  );
+}
+
+/** What can be looked at leads to its page. */
+function AboutValue({ name, value }: { name: string; value: string }) {
+  const { t } = useTranslation();
+  if (name === 'from') return formatDateTime(Date.parse(value));
+  const page = PAGES[name];
+  if (page) {
+    return (
+      <TextLink size="sm" to={page}>
+        {value}
+      </TextLink>
+    );
+  }
+  const [, technology, fingerprint] = /^(smime|openpgp)\/([0-9a-f]+)$/.exec(value) ?? [];
+  if (!technology || !fingerprint) return t(`guardedAct.${value}`, value);
+  return (
+    <TextLink size="sm" {...certificateLink(value)}>
+      {t(`technology.${technology}`)} {fingerprint.slice(0, 16)}…
+    </TextLink>
   );
 }

@@ -4,24 +4,23 @@ import { useDebouncedValue } from '@mantine/hooks';
 import { IconBook2 } from '@tabler/icons-react';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
-import { useEffect } from 'react';
+import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { fetchByCursor } from '../../components/all-pages.ts';
-import { EmptyState } from '../../components/empty-state.tsx';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
-import { MoreButton } from '../../components/more-button.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
+import { SearchField } from '../../components/number-field.tsx';
+import { MoreButton } from '../../components/pager.tsx';
 import { LoadingSkeleton } from '../../components/query-result.tsx';
-import { SearchField } from '../../components/search-field.tsx';
-import { Surface } from '../../components/surface.tsx';
-import type { Form } from '../../components/use-form.ts';
-import { useForm } from '../../components/use-form.ts';
+import { Card, EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
+import { Hint } from '../../components/text.tsx';
+import { type Form, useForm } from '../../components/use-form.ts';
 import { AuditLogTabs } from './audit-log-tabs.tsx';
-import { eventColumns } from './event-columns.ts';
-import { EventItem } from './event-row.tsx';
-import { LogExportCard } from './log-export-card.tsx';
+import { EventItem, eventColumns } from './event-row.tsx';
 
 const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 50;
@@ -121,5 +120,37 @@ function FilterFields({ form, names }: { form: Form<Filters>; names: Names }) {
       <TextInput type="date" label={t('log.from')} {...form.field('from')} />
       <TextInput type="date" label={t('log.to')} {...form.field('to')} />
     </SimpleGrid>
+  );
+}
+
+async function download(reason: string): Promise<void> {
+  const link = document.createElement('a');
+  link.href = (await api.logExport.begin.mutate({ reason })).path;
+  link.download = '';
+  link.click();
+}
+
+/** The whole log as a signed file. The browser fetches it by itself, so it may be of any size. */
+function LogExportCard() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [confirming, setConfirming] = useState(false);
+  if (!can('logExport.begin')) return null;
+  return (
+    <Card title={t('logExport.title')}>
+      <Hint>{t('logExport.text')}</Hint>
+      <Group>
+        <SecondaryButton onClick={() => setConfirming(true)}>{t('logExport.action')}</SecondaryButton>
+      </Group>
+      <ReasonDialog
+        opened={confirming}
+        title={t('logExport.action')}
+        explanation={t('logExport.ask')}
+        action={t('logExport.download')}
+        needed={false}
+        onClose={() => setConfirming(false)}
+        onConfirm={download}
+      />
+    </Card>
   );
 }

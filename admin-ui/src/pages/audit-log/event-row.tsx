@@ -3,15 +3,16 @@
 import { Anchor, Collapse, Group, UnstyledButton } from '@mantine/core';
 import { useDisclosure } from '@mantine/hooks';
 import { IconChevronRight } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
 import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
 import { addressAt } from '../../api/past.ts';
 import type { AuditRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { TextLink } from '../../components/links.tsx';
+import type { Column } from '../../components/list-view.ts';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
 import { formatDateTime, RowTime } from '../../components/time.tsx';
-import { eventTitle } from './event-title.ts';
 
 interface EventItemProps {
   readonly row: AuditRow;
@@ -71,3 +72,20 @@ export function EventItem({ row, title, children }: EventItemProps) {
     </div>
   );
 }
+
+/** The name of an event in the audit log. */
+function eventTitle(t: TFunction, { kind, payload }: AuditRow): string {
+  // Without a rule to skip, the message is only processed again, and may well return to quarantine.
+  if (kind === 'HeldMailReleased' && /"pastRule":\s*null/.test(payload)) return t('held.reprocessed');
+  return t(`event.${kind}`, kind);
+}
+
+/** Events as columns: what a list of them is searched by, and what its file has. */
+export const eventColumns = <Row extends AuditRow>(t: TFunction): Column<Row>[] => [
+  { label: t('log.column.position'), value: (row) => Number(row.position) },
+  { label: t('log.column.time'), value: (row) => row.atMs, isTime: true },
+  { label: t('log.column.event'), value: (row) => eventTitle(t, row), filter: true },
+  { label: t('log.column.about'), value: (row) => `${row.name} ${row.stream}`.trim() },
+  { label: t('log.actor'), value: (row) => row.actor, filter: true },
+  { label: t('log.column.why'), value: (row) => row.reason },
+];

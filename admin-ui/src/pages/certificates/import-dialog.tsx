@@ -1,16 +1,23 @@
 /** Import by dropping files, or choosing them: what is in them to compare first, then what was imported, entry by entry. */
-import { Button, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
+import { Button, FileButton, Group, PasswordInput, Stack, Text, TextInput } from '@mantine/core';
+import { IconFileImport } from '@tabler/icons-react';
+import { useMutation } from '@tanstack/react-query';
+import { type DragEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { errorText } from '../../api/error-text.ts';
+import { api, isApiError } from '../../api/client.ts';
+import { errorText, TextError } from '../../api/error-text.ts';
+import { invalidate } from '../../api/query-client.ts';
+import type { ImportReport } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { InlineForm, StackForm } from '../../components/forms.tsx';
 import { TextLink } from '../../components/links.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { fileAsBase64 } from '../../components/save-file.ts';
+import { Hint } from '../../components/text.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
-import { Dropzone } from './dropzone.tsx';
 import { ReportList } from './report-list.tsx';
-import { type ImportedFile, useImport } from './use-import.ts';
 
 export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
@@ -114,4 +121,101 @@ function AskPassword({ name, tried, busy, onPassword }: AskPasswordProps) {
       </Button>
     </InlineForm>
   );
+}
+
+const ACCEPTED = '.pem,.crt,.cer,.der,.p12,.pfx,.p7b,.p7c,.asc,.gpg,.pgp,.key';
+
+/** Where files are dropped, or chosen with a button. */
+function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly File[]): void }) {
+  const { t } = useTranslation();
+  const [over, setOver] = useState(false);
+  const drop = (event: DragEvent): void => {
+    event.preventDefault();
+    setOver(false);
+    onFiles([...event.dataTransfer.files]);
+  };
+  return (
+    // biome-ignore lint/a11y/noStaticElementInteractions: dropping is a second way; the button is the first.
+    <div
+      className="sg-drop"
+      data-over={over}
+      onDragOver={(event) => {
+        event.preventDefault();
+        setOver(true);
+      }}
+      onDragLeave={() => setOver(false)}
+      onDrop={drop}
+    >
+      <IconFileImport size={34} stroke={1.4} aria-hidden />
+      <Text fw={600}>{t('import.drop')}</Text>
+      <Hint ta="center">{t('import.formats')}</Hint>
+      <FileButton multiple accept={ACCEPTED} onChange={onFiles}>
+        {(props) => (
+          <Button variant="default" {...props} loading={busy} data-autofocus>
+            {t('import.choose')}
+          </Button>
+        )}
+      </FileButton>
+    </div>
+  );
+}
+
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // The server takes no more.
+
+interface ImportedFile {
+  readonly file: File;
+  readonly password: string;
+  /** `locked`: its password is wanted. */
+  readonly state: 'waiting' | 'locked' | 'looked-at' | 'imported' | 'failed';
+  readonly report: ImportReport | null;
+  readonly error: unknown;
+}
+
+type Step = (content: { fileName: string; base64: string; password: string }) => Promise<ImportReport>;
+
+/** Files to import: each is looked at first, and imported when the operator has compared what it holds. One that cannot be
+ * read, or wants a password, holds up none of the others. */
+function useImport() {
+  const [files, setFiles] = useState<readonly ImportedFile[]>([]);
+  const put = (changed: ImportedFile): void =>
+    setFiles((all) => all.map((one) => (one.file === changed.file ? changed : one)));
+
+  async function take(one: ImportedFile, step: Step, then: 'looked-at' | 'imported'): Promise<void> {
+    const { file, password } = one;
+    try {
+      if (file.size > FILE_BYTES_MAX) throw new TextError('import.tooBig');
+      const report = await step({ fileName: file.name, base64: await fileAsBase64(file), password });
+      put({ ...one, state: then, report, error: null });
+    } catch (error) {
+      const isLocked = isApiError(error) && error.data?.refusal === 'wrong-password';
+      put({ ...one, state: isLocked ? 'locked' : 'failed', error });
+    }
+  }
+
+  const preview = useAction(async (wanted: readonly ImportedFile[]) => {
+    for (const one of wanted)
+      await take(one, (content) => api.certificates.look.mutate(content), 'looked-at');
+  });
+  const record = useMutation({
+    mutationFn: async (reason: string) => {
+      for (const one of files.filter(({ state }) => state === 'looked-at')) {
+        await take(one, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
+      }
+    },
+    onSettled: () => invalidate(['certificates']),
+  });
+  return {
+    files,
+    isPending: preview.isPending || record.isPending,
+    reset: () => setFiles([]),
+    choose(chosen: readonly File[]): void {
+      const fresh = chosen.map((file): ImportedFile => {
+        return { file, password: '', state: 'waiting', report: null, error: null };
+      });
+      setFiles(fresh);
+      preview.mutate(fresh);
+    },
+    unlock: (one: ImportedFile, password: string): void => preview.mutate([{ ...one, password }]),
+    record: (reason: string): void => record.mutate(reason),
+  };
 }

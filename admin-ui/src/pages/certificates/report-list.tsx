@@ -3,8 +3,7 @@ import { Group, Stack, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ImportReport } from '../../api/types.ts';
 import { certificateLink, TextLink } from '../../components/links.tsx';
-import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { Caption, ItemTitle, LongText } from '../../components/text.tsx';
+import { Caption, ItemTitle, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
 import { formatFingerprint, formatValidity } from './short-name.ts';
 
 export const OUTCOME_TONES: Record<ImportReport['entries'][number]['outcome'], Tone> = {

@@ -1,12 +1,16 @@
-/** The dialog of the page Cluster that is open, if one is. */
-import type { ClusterStatus } from '../../api/types.ts';
-import { CancelRecoveryDialog, EndReplacementDialog } from './cancel-dialogs.tsx';
-import { CreateClusterDialog } from './create-cluster-dialog.tsx';
-import { DrainDialog } from './drain-dialog.tsx';
+/** The dialogs of the Cluster page. */
+
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { ClusterMember, ClusterStatus } from '../../api/types.ts';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { RecoverDialog } from './recover-dialog.tsx';
 import { RemoveDialog } from './remove-dialog.tsx';
-import { ReplaceDialog } from './replace-dialog.tsx';
 import { ReplacementDialog } from './replacement-dialog.tsx';
+import { StepList } from './step-list.tsx';
 import { TokenDialog } from './token-dialog.tsx';
 
 export type ClusterDialog =
@@ -49,4 +53,113 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
     case undefined:
       return null;
   }
+}
+
+/** Makes a cluster out of a gateway on its own, after showing what that does. */
+function CreateClusterDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  const plan = useQuery({
+    queryKey: ['cluster', 'plan'],
+    queryFn: () => api.cluster.plan.query(),
+  });
+  return (
+    <ReasonDialog
+      title={t('cluster.form.title')}
+      explanation={t('cluster.form.text')}
+      action={t('cluster.form.action')}
+      needed={false}
+      blocked={!plan.isSuccess}
+      onClose={onClose}
+      onConfirm={(reason) => api.cluster.init.mutate({ reason })}
+      success={t('cluster.form.done')}
+      invalidates={[['cluster']]}
+    >
+      <QueryResult query={plan}>{(steps) => <StepList steps={steps} />}</QueryResult>
+    </ReasonDialog>
+  );
+}
+
+/** A gateway gives its mails to the others and accepts none, but stays a member: before work on its machine. */
+function DrainDialog({ member: { node, name }, onClose }: { member: ClusterMember; onClose(): void }) {
+  const { t } = useTranslation();
+  return (
+    <ReasonDialog
+      title={t('cluster.drain.named', { name })}
+      explanation={t('cluster.drain.text', { name })}
+      action={t('cluster.drain.action')}
+      onClose={onClose}
+      onConfirm={(reason) => api.cluster.drain.mutate({ member: node, on: true, reason })}
+      invalidates={[['cluster']]}
+    />
+  );
+}
+
+interface ReplaceDialogProps {
+  readonly member: ClusterMember;
+  onClose(): void;
+  /** It has begun: from here on it is followed. */
+  onBegun(): void;
+}
+
+/** Another member in the place of one: what that does, in which order, and that it is wanted. */
+function ReplaceDialog({ member: { node, name }, onClose, onBegun }: ReplaceDialogProps) {
+  const { t } = useTranslation();
+  const plan = useQuery({
+    queryKey: ['cluster', 'replacePlan', node],
+    queryFn: () => api.cluster.replacePlan.query({ member: node }),
+  });
+  return (
+    <ReasonDialog
+      title={t('cluster.replace.title', { name })}
+      explanation={t('cluster.replace.text')}
+      action={t('cluster.replace.begin')}
+      word={name}
+      dangerous
+      blocked={!plan.isSuccess}
+      onClose={onClose}
+      onConfirm={(reason) => api.cluster.replace.mutate({ member: node, reason })}
+      invalidates={[['cluster']]}
+      onDone={onBegun}
+    >
+      <QueryResult query={plan}>
+        {({ steps, spare }) => (
+          <>
+            <StepList steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))} />
+            <BodyText>{t('cluster.replace.later')}</BodyText>
+          </>
+        )}
+      </QueryResult>
+    </ReasonDialog>
+  );
+}
+
+/** What was asked for and is not done yet is called off: a replacement, a new generation. */
+function EndReplacementDialog({ name, onClose }: { name: string; onClose(): void }) {
+  const { t } = useTranslation();
+  return (
+    <ReasonDialog
+      title={t('cluster.replace.endTitle', { name })}
+      explanation={t('cluster.replace.endText')}
+      action={t('cluster.replace.end')}
+      onClose={onClose}
+      onConfirm={(reason) => api.cluster.endReplacement.mutate({ reason })}
+      success={t('cluster.replace.ended', { name })}
+      invalidates={[['cluster']]}
+    />
+  );
+}
+
+function CancelRecoveryDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  return (
+    <ReasonDialog
+      title={t('cluster.callOff.title')}
+      explanation={t('cluster.callOff.text')}
+      action={t('cluster.callOff.action')}
+      onClose={onClose}
+      onConfirm={(reason) => api.cluster.recover.mutate({ confirmDead: [], cancel: true, reason })}
+      success={t('cluster.callOff.done')}
+      invalidates={[['cluster']]}
+    />
+  );
 }

@@ -2,21 +2,20 @@
 import { Button } from '@mantine/core';
 import { IconServer2 } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { useEffect, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { AT } from '../../api/past.ts';
+import type { ClusterStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton } from '../../components/buttons.tsx';
-import { EmptyState } from '../../components/empty-state.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
+import { toast } from '../../components/toast.tsx';
 import { type ClusterDialog, ClusterDialogs } from './cluster-dialogs.tsx';
 import { ClusterKeyCard } from './cluster-key-card.tsx';
 import { Members } from './members.tsx';
 import { UpgradeCard } from './upgrade-card.tsx';
-import { useOutcomes } from './use-outcomes.ts';
 
 const REFRESH_MS = 5_000;
 const FOLLOWED_MS = 2_000; // While a member goes or is replaced.
@@ -90,4 +89,23 @@ function Standalone({ onForm }: { onForm: (() => void) | null }) {
       </EmptyState>
     </Surface>
   );
+}
+
+/** Says when what the cluster was doing with its members has come about, while the page is open. */
+function useOutcomes(status: ClusterStatus | undefined): void {
+  const { t } = useTranslation();
+  const before = useRef<ClusterStatus | undefined>(undefined);
+  useEffect(() => {
+    const last = before.current;
+    before.current = status;
+    if (!last || !status) return;
+    const isGone = (node: string): boolean => !status.members.some((member) => member.node === node);
+    const { replacement, departure } = last;
+    const isOver = replacement !== null && status.replacement === null && isGone(replacement.node);
+    // A witness is gone before the new one comes: then it was called off.
+    const lacksWitness =
+      replacement?.now.stage === 'token' && !status.members.some(({ role }) => role === 'witness');
+    if (isOver && !lacksWitness) toast(t('cluster.replace.done', { name: replacement.name }));
+    else if (departure && isGone(departure.node)) toast(t('cluster.remove.done', { name: departure.name }));
+  }, [status, t]);
 }

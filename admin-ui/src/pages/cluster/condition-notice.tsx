@@ -2,9 +2,8 @@
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { ClusterCondition, MemberSummary } from '../../api/types.ts';
-import type { Tone } from '../../components/mark.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { BodyText } from '../../components/text.tsx';
+import { BodyText, type Tone } from '../../components/text.tsx';
 
 export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
   well: 'good',

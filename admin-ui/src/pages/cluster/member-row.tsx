@@ -4,8 +4,7 @@ import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { ClusterMember, MemberSummary } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { formatNumber } from '../../components/time.tsx';
 
 interface MemberItemProps {

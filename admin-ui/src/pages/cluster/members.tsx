@@ -1,21 +1,24 @@
 /** How the cluster is, what is under way, and who belongs to it. */
 
-import { Group, Stack } from '@mantine/core';
+import { DataList, Group, Stack } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import type { ClusterStatus } from '../../api/types.ts';
+import { api } from '../../api/client.ts';
+import { overviewQuery } from '../../api/queries.ts';
+import type { ClusterDeparture, ClusterStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
-import type { Tone } from '../../components/mark.tsx';
-import { Notice } from '../../components/notice.tsx';
+import { runs, SecondaryButton } from '../../components/buttons.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { BodyText, Fact, type Tone } from '../../components/text.tsx';
+import { formatNumber } from '../../components/time.tsx';
+import { useAction } from '../../components/use-action.ts';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
-import { ClusterFacts } from './cluster-facts.tsx';
 import { ConditionNotice } from './condition-notice.tsx';
-import { CopiesCard } from './copies-card.tsx';
-import { DepartureNotice } from './departure-notice.tsx';
+import { DrainProgress } from './drain-progress.tsx';
 import { MemberItem } from './member-row.tsx';
-import { ReplacementNotice } from './replacement-notice.tsx';
+import { ReplacementNotice } from './replacement-dialog.tsx';
 
 interface MembersProps {
   readonly status: ClusterStatus;
@@ -126,5 +129,80 @@ function Sentences({ status, nameOf }: { status: ClusterStatus; nameOf: (node: s
         </Notice>
       ))}
     </>
+  );
+}
+
+/** What this gateway is in the cluster, and which cluster it is. */
+function ClusterFacts({ status }: { status: ClusterStatus }) {
+  const { t } = useTranslation();
+  const role = status.members.find(({ isSelf }) => isSelf)?.role;
+  const item = (label: string, value: React.ReactNode) => (
+    <Fact label={t(`cluster.fact.${label}`)}>{value}</Fact>
+  );
+  return (
+    <Surface title={t('cluster.thisOne')}>
+      <DataList labelWidth={140}>
+        {role !== undefined &&
+          item('role', `${t(`clusterRole.${role}.name`)}: ${t(`clusterRole.${role}.does`)}`)}
+        {item('generation', status.generation)}
+        {status.external !== '' && item('external', status.external)}
+        {item('id', <code>{status.clusterId}</code>)}
+      </DataList>
+    </Surface>
+  );
+}
+
+const REFRESH_MS = 5_000;
+const COUNTS = ['mirrored', 'unmirrored', 'held', 'adopted', 'possibleDoubles'] as const;
+
+/** Nothing while nothing is told. */
+function CopiesCard() {
+  const { t } = useTranslation();
+  const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
+  const copies = query.data?.status.copies;
+  if (!copies) return null;
+  return (
+    <Surface title={t('copies.title')}>
+      <DataList labelWidth={240}>
+        {COUNTS.map((name) => (
+          <Fact key={name} label={t(`copies.${name}`)}>
+            {formatNumber(copies[name])}
+          </Fact>
+        ))}
+      </DataList>
+    </Surface>
+  );
+}
+
+interface DepartureNoticeProps {
+  readonly departure: ClusterDeparture;
+  /** False where this operator may not, and where it belongs to a replacement, which is called off instead. */
+  readonly canStay: boolean;
+}
+
+/** A gateway was told to give away its mails: how far it is, or why it did not come about, and the way back. */
+function DepartureNotice({ departure, canStay }: DepartureNoticeProps) {
+  const { t } = useTranslation();
+  const { node, name, aim, reason, givenUp } = departure;
+  const stay = useAction(
+    () => api.cluster.drain.mutate({ member: node, on: false, reason: t('cluster.drain.stay') }),
+    { invalidates: [['cluster']] },
+  );
+  const isUnderWay = givenUp === '';
+  const again = aim === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
+  return (
+    <Notice tone="warn" title={t(isUnderWay ? 'cluster.drain.title' : 'cluster.drain.stays', { name })}>
+      {isUnderWay ? <DrainProgress node={node} /> : <BodyText>{givenUp}</BodyText>}
+      <BodyText>{t(isUnderWay ? `cluster.drain.${aim}` : again)}</BodyText>
+      <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
+      <ErrorNotice error={stay.error} />
+      {canStay && (
+        <Group mt="xs">
+          <SecondaryButton size="xs" {...runs(stay)}>
+            {t(isUnderWay ? 'cluster.drain.stay' : 'close')}
+          </SecondaryButton>
+        </Group>
+      )}
+    </Notice>
   );
 }

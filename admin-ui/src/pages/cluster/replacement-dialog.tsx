@@ -3,9 +3,10 @@
  * and to say whether mails are to be waited for that do not go. The cluster does the rest, whether this is open or not.
  */
 import { Button, Checkbox, Group, Stack } from '@mantine/core';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { ClusterReplacement, ClusterStatus } from '../../api/types.ts';
+import type { ClusterReplacement, ClusterStatus, ReplacementStage } from '../../api/types.ts';
 import { runs, SecondaryButton } from '../../components/buttons.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
@@ -13,9 +14,8 @@ import { BodyText, Hint } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 import { DrainProgress } from './drain-progress.tsx';
-import { stageText } from './stage-text.ts';
 import { StepTimeline } from './step-list.tsx';
-import { JoinToken } from './token-shown.tsx';
+import { JoinToken } from './token-dialog.tsx';
 
 interface ReplacementDialogProps {
   readonly replacement: ClusterReplacement;
@@ -88,4 +88,59 @@ function ResumeReplacement({
       <Button {...runs(go)}>{t('cluster.replace.again')}</Button>
     </Stack>
   );
+}
+
+interface ReplacementNoticeProps {
+  readonly replacement: ClusterReplacement;
+  /** null: this operator may not. */
+  readonly onResume: (() => void) | null;
+  readonly onEnd: (() => void) | null;
+}
+
+/** A member is being replaced: how far it is, the way on, and the way back. */
+export function ReplacementNotice({
+  replacement: { name, now, reason },
+  onResume,
+  onEnd,
+}: ReplacementNoticeProps) {
+  const { t } = useTranslation();
+  return (
+    <Notice tone={now.stage === 'done' ? 'good' : 'calm'} title={t('cluster.replace.running', { name })}>
+      <BodyText>{stageText(now, name, t)}</BodyText>
+      <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
+      <Group mt="xs" gap="xs">
+        {onResume !== null && (
+          <Button size="xs" onClick={onResume}>
+            {t('cluster.replace.goOn')}
+          </Button>
+        )}
+        {onEnd !== null && (
+          <SecondaryButton size="xs" onClick={onEnd}>
+            {t('cluster.replace.end')}
+          </SecondaryButton>
+        )}
+      </Group>
+    </Notice>
+  );
+}
+
+/** `name`: the member that goes. */
+function stageText(now: ReplacementStage, name: string, t: TFunction): string {
+  switch (now.stage) {
+    case 'token':
+      return t(`cluster.replace.now.${now.joins}`);
+    case 'starts':
+      return t('cluster.replace.now.starts', { name: now.name });
+    case 'catches-up':
+      return now.behind === null
+        ? t('cluster.replace.now.catchesUp', { name: now.name })
+        : t('cluster.replace.now.behind', { name: now.name, count: now.behind });
+    case 'remove':
+      return t('cluster.replace.now.remove', { name });
+    case 'votes':
+      if (now.waitsFor !== '') return now.waitsFor;
+      return t('cluster.replace.now.votes', { there: now.there, count: now.count });
+    case 'done':
+      return t('cluster.replace.done', { name });
+  }
 }

@@ -1,10 +1,15 @@
 /** A token that lets one more member in: its role, then the command for the new machine, shown this one time. */
-import { Button, Radio, Stack, Textarea } from '@mantine/core';
+import { Button, Group, Radio, Stack, Textarea } from '@mantine/core';
+import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import type { ClusterToken } from '../../api/types.ts';
+import { CopyTextButton } from '../../components/buttons.tsx';
 import { FormDialog, singleLine } from '../../components/form-dialog.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { BodyText } from '../../components/text.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { JoinToken } from './token-shown.tsx';
 
 type TokenRequest = Parameters<typeof api.cluster.token.mutate>[0];
 type TokenRole = NonNullable<TokenRequest['role']>;
@@ -50,5 +55,36 @@ export function TokenDialog({ onClose }: { onClose(): void }) {
         minRows={1}
       />
     </FormDialog>
+  );
+}
+
+const LOOPBACK = /^(127\.|localhost\b|\[?::1\]?)/;
+
+interface JoinTokenProps {
+  readonly token: ClusterToken;
+  readonly isWitness: boolean;
+  /** Further buttons. */
+  readonly children?: ReactNode;
+}
+
+/** A token, shown this one time: the line to type on the new machine, and until when it is good. */
+export function JoinToken({ token, isWitness, children }: JoinTokenProps) {
+  const { t } = useTranslation();
+  const command = `sealgate ${isWitness ? 'witness' : 'cluster'} join ${token.address} ${token.token}`;
+  return (
+    <Stack>
+      <Notice tone="calm" title={t('cluster.token.once')}>
+        {t('cluster.token.until', { time: formatDateTime(token.expiresAtMs) })}
+      </Notice>
+      {LOOPBACK.test(token.address) && (
+        <Notice tone="warn">{t('cluster.token.loopback', { address: token.address })}</Notice>
+      )}
+      <BodyText>{t(isWitness ? 'cluster.token.typeWitness' : 'cluster.token.type')}</BodyText>
+      <pre className="sg-surface sg-source">{command}</pre>
+      <Group justify="flex-end">
+        <CopyTextButton text={command} />
+        {children}
+      </Group>
+    </Stack>
   );
 }

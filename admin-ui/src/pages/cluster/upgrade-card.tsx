@@ -1,17 +1,20 @@
 /** The versions of the gateways, and their upgrade: how far it is, why it has stopped, the way on and the way out. */
-import { Button, Group, Stack } from '@mantine/core';
+import { Button, Checkbox, Group, Stack, TextInput } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { UpgradeRow, UpgradeStatus } from '../../api/types.ts';
+import type { UpgradePlan, UpgradeRow, UpgradeStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Card } from '../../components/surface.tsx';
 import { BodyText, Hint, LongText } from '../../components/text.tsx';
-import { StepTimeline } from './step-list.tsx';
-import { CancelUpgradeDialog, ResumeUpgradeDialog, UpgradeDialog } from './upgrade-dialogs.tsx';
+import { useForm } from '../../components/use-form.ts';
+import { StepList, StepTimeline } from './step-list.tsx';
 
 const REFRESH_MS = 5_000;
 const FOLLOWED_MS = 2_000;
@@ -104,5 +107,107 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
       <StepTimeline steps={gateways} active={done} detailOf={detailOf} />
       <LongText>{t('cluster.replace.why', { reason })}</LongText>
     </>
+  );
+}
+
+const DEBOUNCE_MS = 600; // Each plan asks every gateway.
+
+const usePlan = (version: string | undefined) =>
+  useQuery({
+    queryKey: ['upgradePlan', version],
+    queryFn: () => api.upgrade.plan.query({ version }),
+    gcTime: 0,
+  });
+
+/** An upgrade is begun, with what it will do; it goes on after a fault; it is called off. */
+function UpgradeDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  const [typed, setTyped] = useState<string | null>(null);
+  const [settled] = useDebouncedValue(typed, DEBOUNCE_MS);
+  const newest = usePlan(undefined);
+  const plan = usePlan(settled?.trim() || undefined);
+  const version = typed?.trim() ?? newest.data?.version ?? '';
+  const offers = newest.data?.offers.join(', ');
+  const { data } = plan;
+  const isPossible =
+    version !== '' && data?.version === version && data.turns.length > 0 && data.obstacles.length === 0;
+  return (
+    <ReasonDialog
+      title={t('upgrade.begin.title')}
+      explanation={t('upgrade.begin.text')}
+      action={t('upgrade.begin.action')}
+      blocked={!isPossible}
+      onClose={onClose}
+      onConfirm={(reason) => api.upgrade.begin.mutate({ version, reason })}
+      invalidates={[['cluster']]}
+    >
+      <TextInput
+        label={t('upgrade.version')}
+        description={newest.data && (offers ? t('upgrade.offers', { offers }) : t('upgrade.noOffer'))}
+        value={typed ?? version}
+        onChange={(event) => setTyped(event.currentTarget.value)}
+        autoComplete="off"
+        required
+      />
+      <QueryResult query={plan}>{(found) => <Plan plan={found} />}</QueryResult>
+    </ReasonDialog>
+  );
+}
+
+function Plan({ plan: { version, turns, witnesses, obstacles } }: { plan: UpgradePlan }) {
+  const { t } = useTranslation();
+  const steps = turns.map(({ name, drain, byHand, pausesChanges }) =>
+    [
+      t(`upgrade.drain.${drain}`, { name }),
+      t(byHand ? 'upgrade.byHand' : 'upgrade.installs', { version }),
+      ...(pausesChanges ? [t('upgrade.pausesChanges')] : []),
+    ].join(' '),
+  );
+  const after = witnesses.map((name) => t('upgrade.witness', { name, version }));
+  return (
+    <>
+      {version !== '' && turns.length > 0 && <StepList steps={[...steps, ...after]} />}
+      {turns.length === 0 && <BodyText>{t('upgrade.allRun', { version })}</BodyText>}
+      {obstacles.length > 0 && (
+        <Notice tone="warn" title={t('upgrade.obstacles')}>
+          <StepList steps={obstacles} />
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function ResumeUpgradeDialog({
+  upgrade: { gateways, done, step },
+  onClose,
+}: {
+  upgrade: UpgradeRow;
+  onClose(): void;
+}) {
+  const { t } = useTranslation();
+  const form = useForm({ withoutDrain: false });
+  return (
+    <ReasonDialog
+      title={t('upgrade.goOn.action')}
+      explanation={t('upgrade.goOn.text', { name: gateways[done] })}
+      onClose={onClose}
+      onConfirm={(reason) => api.upgrade.goOn.mutate({ withoutDrain: form.values.withoutDrain, reason })}
+      invalidates={[['cluster']]}
+    >
+      {step === 'drain' && <Checkbox label={t('upgrade.withoutDrain')} {...form.checkbox('withoutDrain')} />}
+    </ReasonDialog>
+  );
+}
+
+function CancelUpgradeDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  return (
+    <ReasonDialog
+      title={t('upgrade.cancel.action')}
+      explanation={t('upgrade.cancel.text')}
+      onClose={onClose}
+      onConfirm={(reason) => api.upgrade.cancel.mutate({ reason })}
+      invalidates={[['cluster']]}
+    />
   );
 }

@@ -1,20 +1,19 @@
 /** One mail of the mailbox: the gateway's word about it, its source, and the way to answer it encrypted. */
-import { Button, Group } from '@mantine/core';
+import { Button, Group, Paper, Stack, Text } from '@mantine/core';
 import { IconLockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import type { MailboxMail, MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { runs } from '../../components/buttons.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Card } from '../../components/surface.tsx';
-import { Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { formatBytes } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
-import { PROTECTION_TONES } from './protection-tones.ts';
-import { ReadingView } from './reading.tsx';
+import { SIGNATURE_TONES } from '../messages/verdict-card.tsx';
 
 export function MessageView({ id }: { id: string }) {
   const { t } = useTranslation();
@@ -62,3 +61,65 @@ export function MessageView({ id }: { id: string }) {
     </QueryResult>
   );
 }
+
+type Reading = MailboxMail['reading'];
+
+const ENCRYPTION: Record<Reading['encryption'], Tone> = {
+  opened: 'good',
+  'not-opened': 'calm',
+  none: 'none',
+};
+
+/** A mail of the mailbox as its reader sees it: the text, and what protected it on its way. */
+function ReadingView({ reading, byPartner }: { reading: Reading; byPartner: boolean }) {
+  const { t } = useTranslation();
+  const isProtected = reading.encryption !== 'none' || reading.signature !== 'none';
+  return (
+    <Stack gap="xs">
+      <RowTitle>{t(byPartner ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
+      <Paper withBorder radius="md" p="md" className="sg-letter">
+        <Stack gap="sm">
+          {isProtected && (
+            <Stack gap={4}>
+              <StatusBadge tone={ENCRYPTION[reading.encryption]}>
+                {t(`verdict.encryption.${reading.encryption}`)}
+              </StatusBadge>
+              {reading.encryption !== 'not-opened' && (
+                <StatusBadge tone={SIGNATURE_TONES[reading.signature]}>
+                  {t(`verdict.signature.${reading.signature}`)}
+                </StatusBadge>
+              )}
+              {reading.problem !== null && <BodyText>{t(`verdict.problem.${reading.problem}`)}</BodyText>}
+              {reading.signerAddress !== '' && (
+                <LongText>
+                  {t('mailbox.reading.signer', { address: reading.signerAddress })}
+                  {reading.signerIssuer !== '' &&
+                    ` ${t('mailbox.reading.issuer', { issuer: reading.signerIssuer })}`}
+                </LongText>
+              )}
+              {reading.algorithms.length > 0 && <Caption long>{reading.algorithms.join(' · ')}</Caption>}
+            </Stack>
+          )}
+          <Text className="sg-long" style={{ whiteSpace: 'pre-wrap' }}>
+            {textOf(reading, t)}
+          </Text>
+        </Stack>
+      </Paper>
+    </Stack>
+  );
+}
+
+function textOf(reading: Reading, t: (key: string) => string): string {
+  if (reading.encryption === 'not-opened') return t('mailbox.reading.closed');
+  return reading.text.trim() === '' ? t('mailbox.reading.none') : reading.text.trim();
+}
+
+/** The colour of each way a mail can have left the gateway. */
+export const PROTECTION_TONES: Record<MailboxRow['protection'], Tone> = {
+  'smime-encrypted': 'good',
+  'openpgp-encrypted': 'good',
+  'smime-signed': 'calm',
+  'openpgp-signed': 'calm',
+  opened: 'calm',
+  clear: 'none',
+};

@@ -1,6 +1,6 @@
 /** The try-out's mailbox: what left the gateway, as it left; and the two buttons that make something happen. */
-import { Grid, Group, Stack } from '@mantine/core';
-import { IconInbox } from '@tabler/icons-react';
+import { Box, Button, Grid, Group, Stack, Text } from '@mantine/core';
+import { IconInbox, IconSend } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,20 +8,15 @@ import { api } from '../../api/client.ts';
 import type { MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { RowButton, runs } from '../../components/buttons.tsx';
-import { EmptyState } from '../../components/empty-state.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
-import { Surface } from '../../components/surface.tsx';
-import { Caption, RowTitle } from '../../components/text.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
+import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { RowTime } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useInsidePort } from '../../components/use-inside-port.ts';
-import { MessageView } from './mail-view.tsx';
-import { PROTECTION_TONES } from './protection-tones.ts';
-import { SampleCard } from './sample-card.tsx';
+import { MessageView, PROTECTION_TONES } from './mail-view.tsx';
 
 const REFRESH_MS = 1_500; // One presses a button and watches.
 
@@ -106,5 +101,39 @@ function MailboxItem({ row, chosen, onChoose }: { row: MailboxRow; chosen: boole
         <StatusBadge tone={PROTECTION_TONES[row.protection]}>{t(`leftAs.${row.protection}`)}</StatusBadge>
       </Stack>
     </button>
+  );
+}
+
+/** The two big buttons of the try-out: a sample mail, protected one way or the other. */
+function SampleCard() {
+  const { t } = useTranslation();
+  const send = useAction((technology: 'smime' | 'openpgp') => api.mailbox.sendSample.mutate({ technology }), {
+    success: t('mailbox.sent'),
+    invalidates: [['mailbox']],
+  });
+  return (
+    <Surface>
+      <Group justify="space-between" gap="md">
+        <Box maw={460}>
+          <Text fw={600}>{t('mailbox.sampleTitle')}</Text>
+          <Hint>{t('mailbox.sampleText')}</Hint>
+        </Box>
+        <Group gap="sm">
+          {(['smime', 'openpgp'] as const).map((technology) => (
+            <Button
+              key={technology}
+              size="md"
+              variant={technology === 'smime' ? 'filled' : 'default'}
+              leftSection={<IconSend size={18} aria-hidden />}
+              loading={send.isPending && send.variables === technology}
+              onClick={() => send.mutate(technology)}
+            >
+              {t('mailbox.send', { technology: t(`technology.${technology}`) })}
+            </Button>
+          ))}
+        </Group>
+      </Group>
+      <ErrorNotice error={send.error} />
+    </Surface>
   );
 }

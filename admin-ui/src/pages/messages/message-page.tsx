@@ -9,23 +9,19 @@ import { api } from '../../api/client.ts';
 import { addressAt } from '../../api/past.ts';
 import type { MessageTrace } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { EmptyState } from '../../components/empty-state.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
+import { TextLink } from '../../components/links.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
+import { Fact, Hint, ItemTitle, StatusBadge } from '../../components/text.tsx';
 import { formatBytes, formatDateTime } from '../../components/time.tsx';
-import { describeGateway, STATE_TONES } from './message-row.tsx';
+import { describeGateway, SilentNotice, STATE_TONES } from './message-row.tsx';
 import { QuarantineCards } from './quarantine-card.tsx';
 import { Attempts, RecipientCard } from './recipient-card.tsx';
 import { ReplayCard } from './replay-card.tsx';
-import { SilentNotice } from './silent-notice.tsx';
 import { StageProgress } from './stage-progress.tsx';
 import { TimelineCard } from './timeline-card.tsx';
 import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
-import { TextLink } from '../../components/links.tsx';
-import { Fact, Hint, ItemTitle } from '../../components/text.tsx';
 
 const REFRESH_MS = 3_000;
 /** The mail goes on by itself, or after an operator's word: the page follows it. */

@@ -1,11 +1,12 @@
-/** One mail in a list: from whom, to whom, when, how it went. */
+/** The parts that message lists share: rows, columns and notices. */
 import { Group } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { MessageRow } from '../../api/types.ts';
-import { StatusBadge, type Tone } from '../../components/mark.tsx';
-import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
+import type { MessagePage, MessageRow } from '../../api/types.ts';
+import type { Column } from '../../components/list-view.ts';
+import { Notice } from '../../components/notice.tsx';
+import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { RowTime } from '../../components/time.tsx';
 
 export const STATE_TONES: Readonly<Record<MessageRow['state'], Tone>> = {
@@ -17,6 +18,7 @@ export const STATE_TONES: Readonly<Record<MessageRow['state'], Tone>> = {
   deleted: 'none',
 };
 
+/** One mail in a list: from whom, to whom, when, how it went. */
 export function MessageItem({ row }: { row: MessageRow }) {
   const { t } = useTranslation();
   const [first = '', ...others] = row.recipients;
@@ -55,4 +57,46 @@ export function describeProtection({ verdict, protections }: MessageRow, t: TFun
       : [t(verdict?.signedAround ? 'verdict.signedAround' : `verdict.signature.${signature}`)]),
   ];
   return arrived.length > 0 ? arrived : protections.map((word) => t(`protection.${word}`, word));
+}
+
+interface SilentNoticeProps {
+  /** Of one named twice, the last counts. */
+  readonly silent: MessagePage['silent'];
+  readonly isOldestFirst?: boolean;
+}
+
+/** Which gateways gave no answer, and whether their mails are shown all the same. */
+export function SilentNotice({ silent, isOldestFirst }: SilentNoticeProps) {
+  const { t } = useTranslation();
+  return [...new Map(silent.map(({ name, hasCopy }) => [name, hasCopy]))].map(([name, hasCopy]) => (
+    <Notice key={name} tone="warn" title={t('mails.silent.title', { name })}>
+      {t(hasCopy ? 'mails.silent.copy' : 'mails.silent.missing')}
+      {isOldestFirst && ` ${t('mails.silent.earlier')}`}
+    </Notice>
+  ));
+}
+
+interface ListedMessage {
+  readonly spoolId: string;
+  readonly sender: string | null;
+  readonly recipients: readonly string[];
+  /** In the queue: the recipients whose delivery is still open. */
+  readonly waiting?: readonly string[];
+}
+
+/** `time`: the field that says when. */
+export function messageColumns<Time extends string>(
+  t: TFunction,
+  time: Time,
+): Column<ListedMessage & Record<Time, number>>[] {
+  return [
+    { label: t('list.time'), value: (row) => row[time], isTime: true, order: time },
+    { label: t('list.sender'), value: (row) => row.sender, order: 'sender' },
+    {
+      label: t('list.recipient'),
+      value: (row) => (row.waiting ?? row.recipients).join(' '),
+      order: 'recipients',
+    },
+    { label: t('list.id'), value: (row) => row.spoolId },
+  ];
 }

@@ -7,26 +7,21 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { MessageRow } from '../../api/types.ts';
+import type { MessagePage, MessageRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { fetchByCursor } from '../../components/all-pages.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { EmptyState } from '../../components/empty-state.tsx';
+import { ExportButton } from '../../components/export-button.tsx';
 import { ButtonLink } from '../../components/links.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { MoreButton } from '../../components/more-button.tsx';
+import { applyView, type Column, type PartialRows } from '../../components/list-view.ts';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { SortSelect } from '../../components/order-choice.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
-import { Pager } from '../../components/pager.tsx';
+import { SearchField, SortSelect } from '../../components/number-field.tsx';
+import { MoreButton, Pager } from '../../components/pager.tsx';
 import { LoadingSkeleton } from '../../components/query-result.tsx';
-import { SearchField } from '../../components/search-field.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
 import { BodyText } from '../../components/text.tsx';
-import { ExportMessages, RESPONSE_ROWS_MAX } from './export-messages.tsx';
-import { messageColumns } from './message-columns.ts';
 import { MessageFilterFields, type MessageFilters, toQueryFilters } from './message-filters.tsx';
-import { describeProtection, MessageItem } from './message-row.tsx';
-import { SilentNotice } from './silent-notice.tsx';
+import { describeProtection, MessageItem, messageColumns, SilentNotice } from './message-row.tsx';
 
 const DEBOUNCE_MS = 250;
 const REFRESH_MS = 10_000;
@@ -195,5 +190,41 @@ export function MessagesPage() {
         )}
       </Stack>
     </>
+  );
+}
+
+/** Saves the mails that a search finds: in one file, or in several when there are very many. */
+const RESPONSE_ROWS_MAX = 1_000; // The gateway gives no more at once.
+const EXPORT_RESPONSES_MAX = 20; // Some seconds of waiting.
+
+interface ExportMessagesProps {
+  fetchPage(before: string | null, limit: number): Promise<MessagePage>;
+  readonly columns: readonly Column<MessageRow>[];
+  /** Another than by time, in which the gateway sorts each answer for itself; empty: none. */
+  readonly order: string;
+}
+
+function ExportMessages({ fetchPage, columns, order }: ExportMessagesProps) {
+  const { t } = useTranslation();
+  const batch = async (before: string | null) => {
+    const found = await fetchPage(before, RESPONSE_ROWS_MAX);
+    const missing = found.silent.filter(({ hasCopy }) => !hasCopy);
+    return {
+      ...found,
+      gaps: missing.map(({ name }) => `${t('mails.silent.title', { name })}. ${t('mails.silent.missing')}`),
+    };
+  };
+  const by = order.replace(/\w+/, (field) => String(columns.findIndex((column) => column.order === field)));
+  const sorted = ({ rows, rest, ...some }: PartialRows<MessageRow>): PartialRows<MessageRow> => ({
+    ...some,
+    rows: applyView(rows, columns, { search: '', filters: {}, order: by }),
+    ...(rest && { rest: () => rest().then(sorted) }),
+  });
+  return (
+    <ExportButton
+      name={t('mails.title')}
+      columns={columns}
+      rows={() => fetchByCursor(batch, EXPORT_RESPONSES_MAX).then(sorted)}
+    />
   );
 }

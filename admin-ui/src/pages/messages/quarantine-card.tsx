@@ -1,12 +1,18 @@
 /** The parts of a mail that are held: why, on which gateway, what they consist of, and the ways on. */
+
+import { DataList, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import type { MessageOutline } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { SubtleButton } from '../../components/buttons.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { Card } from '../../components/surface.tsx';
-import { LongText } from '../../components/text.tsx';
+import { BodyText, Fact, Hint, LongText, RowTitle } from '../../components/text.tsx';
+import { formatBytes } from '../../components/time.tsx';
 import { QuarantineActions } from './quarantine-action.tsx';
-import { QuarantineOutline } from './quarantine-outline.tsx';
 
 export function QuarantineCards({ spoolId }: { spoolId: string }) {
   const { t } = useTranslation();
@@ -26,4 +32,66 @@ export function QuarantineCards({ spoolId }: { spoolId: string }) {
       <QuarantineOutline holdId={part.holdId} />
     </Card>
   ));
+}
+
+const INDENT_REM = 1;
+
+/** The structure of a held mail, when somebody asks for it: its way and its parts, never what they say. */
+function QuarantineOutline({ holdId }: { holdId: string }) {
+  const { t } = useTranslation();
+  const [wanted, setWanted] = useState(false);
+  const query = useQuery({
+    queryKey: ['mail', 'outline', holdId],
+    queryFn: () => api.queue.outline.query({ holdId }),
+    enabled: wanted,
+    retry: false,
+    staleTime: Number.POSITIVE_INFINITY,
+  });
+  return (
+    <>
+      <SubtleButton
+        aria-expanded={wanted}
+        style={{ alignSelf: 'flex-start' }}
+        onClick={() => setWanted(!wanted)}
+      >
+        {t(wanted ? 'outline.hide' : 'outline.show')}
+      </SubtleButton>
+      {wanted && <QueryResult query={query}>{(outline) => <Outline outline={outline} />}</QueryResult>}
+    </>
+  );
+}
+
+function Outline({ outline }: { outline: MessageOutline }) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap="sm">
+      <Hint>{t('outline.lead')}</Hint>
+      <DataList labelWidth={140}>
+        {outline.fields.map(({ name, value }, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: fields may be the same twice, and never change.
+          <Fact key={index} label={name}>
+            {value}
+          </Fact>
+        ))}
+      </DataList>
+      <RowTitle>{t('outline.parts')}</RowTitle>
+      <ul className="sg-parts">
+        {outline.parts.map((part, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: parts have no name of their own, and never change.
+          <li key={index} style={{ paddingInlineStart: `${part.depth * INDENT_REM}rem` }}>
+            <LongText>
+              {part.name === '' ? part.type : `${part.name} (${part.type})`}
+              <Text span size="xs" c="dimmed">
+                {' '}
+                {formatBytes(part.sizeBytes)}
+                {part.protection &&
+                  ` · ${t(`technology.${part.protection.technology}`)}, ${t(`outline.kind.${part.protection.kind}`)}`}
+              </Text>
+            </LongText>
+          </li>
+        ))}
+      </ul>
+      {outline.isCut && <BodyText>{t('outline.cut')}</BodyText>}
+    </Stack>
+  );
 }

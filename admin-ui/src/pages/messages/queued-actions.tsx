@@ -4,12 +4,13 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { RowButton } from '../../components/buttons.tsx';
+import { RowButton, runs } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { BounceTextField } from '../../components/number-field.tsx';
 import { toast } from '../../components/toast.tsx';
+import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
-import { BounceTextField } from '../../components/words-for-sender.tsx';
-import { RetryButton } from './retry-button.tsx';
 
 type ActionName = 'stop' | 'giveBack' | 'remove';
 
@@ -57,5 +58,20 @@ export function QueuedActions({ queueId, last }: QueuedActionsProps) {
         {shown === 'giveBack' && <BounceTextField {...form.field('text')} />}
       </ReasonDialog>
     </Group>
+  );
+}
+
+/** Has a mail that waits for its next attempt tried at once. */
+function RetryButton({ queueId, label }: { queueId: string; label: string }) {
+  const { t } = useTranslation();
+  const retry = useAction(() => api.queue.retry.mutate({ queueId }), {
+    success: t('mail.retried'),
+    invalidates: [['mail'], ['queue']],
+  });
+  return (
+    <>
+      <RowButton {...runs(retry)}>{label}</RowButton>
+      <ErrorNotice error={retry.error} />
+    </>
   );
 }

@@ -1,16 +1,15 @@
 /** What was decided for one recipient, why, and how its copies travelled. */
 
-import { Group, List, Text } from '@mantine/core';
-import { useTranslation } from 'react-i18next';
-import type { CopyTrace, MessageTrace, RecipientTrace } from '../../api/types.ts';
-import { StatusBadge, type Tone } from '../../components/mark.tsx';
+import { BodyText, Caption, LongText, MonoText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { Card } from '../../components/surface.tsx';
-import { BodyText, Caption, LongText, MonoText, RowTitle } from '../../components/text.tsx';
-import { formatDateTime } from '../../components/time.tsx';
-import { reasonText } from '../../locale/reasons.ts';
+import { Group, List, Text } from '@mantine/core';
 import { InMailbox } from './in-mailbox.tsx';
 import { QueuedActions } from './queued-actions.tsx';
 import { Summary } from './summary.tsx';
+import { formatDateTime } from '../../components/time.tsx';
+import { reasonText } from '../../locale/reasons.ts';
+import { type CopyTrace, type MessageTrace, type RecipientTrace } from '../../api/types.ts';
+import { useTranslation } from 'react-i18next';
 
 const END_TONES: Record<RecipientTrace['end'], Tone> = {
   delivered: 'good',

@@ -1,9 +1,8 @@
 /** What happened to a mail, moment by moment, with the time in between. */
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';
-import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Surface } from '../../components/surface.tsx';
-import { Caption, LongText, MonoText } from '../../components/text.tsx';
+import { Caption, LongText, MonoText, StatusBadge, type Tone } from '../../components/text.tsx';
 import { formatDateTime, formatDuration } from '../../components/time.tsx';
 
 type Moment = MessageTrace['timeline'][number];

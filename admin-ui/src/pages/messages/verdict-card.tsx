@@ -2,9 +2,8 @@
 import { List } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';
-import { StatusBadge, type Tone } from '../../components/mark.tsx';
 import { Card, Surface } from '../../components/surface.tsx';
-import { BodyText, LongText } from '../../components/text.tsx';
+import { BodyText, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
 import { formatDateTime } from '../../components/time.tsx';
 
 export const SIGNATURE_TONES: Record<Verdict['signature'], Tone> = {

@@ -1,15 +1,16 @@
-/** A change to one operator: roles, organisation, a new password, disabled or enabled. Each asks why. */
-import { Button, Stack } from '@mantine/core';
+/** Dialogs that create or change an operator. */
+import { Button, Stack, TextInput } from '@mantine/core';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { OrganisationSelect } from '../../components/organisation-choice.tsx';
+import { RevealedSecret } from '../../components/shown-password.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { RolePicker, splitRoles } from './role-choice.tsx';
-import { InitialPassword } from './shown-once.tsx';
 
 export interface OperatorChange {
   readonly kind: 'roles' | 'scope' | 'password' | 'enabled';
@@ -21,6 +22,7 @@ interface OperatorDialogProps {
   onClose(): void;
 }
 
+/** A change to one operator: roles, organisation, a new password, disabled or enabled. Each asks why. */
 export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ roles: [] as readonly string[], scope: '' });
@@ -83,5 +85,69 @@ export function OperatorDialog({ change, onClose }: OperatorDialogProps) {
         )}
       </Dialog>
     </>
+  );
+}
+
+interface CreateOperatorDialogProps {
+  readonly opened: boolean;
+  onClose(): void;
+}
+
+/** A new operator: a name, roles, and a first password that is shown once. */
+export function CreateOperatorDialog({ opened, onClose }: CreateOperatorDialogProps) {
+  const { t } = useTranslation();
+  const form = useForm({ id: '', name: '', roles: [] as readonly string[], organisation: '' });
+  const { id, name, roles, organisation } = form.values;
+  const create = () =>
+    api.operators.create.mutate({
+      id,
+      name,
+      ...splitRoles(roles),
+      ...(organisation !== '' && { organisation }),
+    });
+  return (
+    <FormDialog
+      opened={opened}
+      title={t('operators.create')}
+      form={form}
+      blocked={id === '' || roles.length === 0}
+      onClose={onClose}
+      onSubmit={create}
+      invalidates={[['operators'], ['organisations']]}
+      renderResult={({ password }, close) => (
+        <Stack>
+          <InitialPassword id={id} password={password} />
+          <Button onClick={close}>{t('close')}</Button>
+        </Stack>
+      )}
+    >
+      <TextInput
+        label={t('operators.id')}
+        description={t('operators.idHelp')}
+        {...form.parsed('id', (text) => text.trim().toLowerCase())}
+        required
+        data-autofocus
+      />
+      <TextInput label={t('operators.name')} {...form.field('name')} />
+      <RolePicker {...form.field('roles')} />
+      <OrganisationSelect
+        label={t('organisation.sees')}
+        none={t('organisation.seesAll')}
+        {...form.field('organisation')}
+      />
+    </FormDialog>
+  );
+}
+
+/** A password made by the machine: shown now and never again. */
+function InitialPassword({ id, password }: { id: string; password: string }) {
+  const { t } = useTranslation();
+  return (
+    <Stack>
+      <Notice tone="calm" title={t('operators.onceTitle', { id })}>
+        {t('operators.onceText')}
+      </Notice>
+      <RevealedSecret password={password} />
+    </Stack>
   );
 }

@@ -12,14 +12,11 @@ import type { OperatorRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
 import { SubtleButton } from '../../components/buttons.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
-import { Surface } from '../../components/surface.tsx';
-import { Caption, RowTitle } from '../../components/text.tsx';
-import { CreateOperatorDialog } from './create-operator-dialog.tsx';
-import { type OperatorChange, OperatorDialog } from './operator-dialog.tsx';
+import { PageHeader, Surface } from '../../components/surface.tsx';
+import { Caption, RowTitle, StatusBadge } from '../../components/text.tsx';
+import { CreateOperatorDialog, type OperatorChange, OperatorDialog } from './operator-dialog.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
 
 const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>

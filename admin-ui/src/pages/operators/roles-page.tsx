@@ -1,5 +1,5 @@
 /** The seven roles, and those that the company makes from the same permissions. */
-import { Group, Stack } from '@mantine/core';
+import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { IconUserShield } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -8,16 +8,14 @@ import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../components/buttons.tsx';
-import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
-import { Surface } from '../../components/surface.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
 import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { OperatorTabs } from './operator-tabs.tsx';
-import { type CustomRole, permissionText, ROLES, rolesQuery } from './own-roles.ts';
-import { RoleDialog } from './role-dialog.tsx';
+import { type AllRoles, type CustomRole, permissionText, ROLES, rolesQuery } from './own-roles.ts';
 
 const NEW: CustomRole = { name: '', permissions: [], operators: [] };
 
@@ -96,5 +94,56 @@ function BuiltInRoles() {
         </div>
       ))}
     </Surface>
+  );
+}
+
+/** A custom role: its name, and for each area whether it is hidden, seen or changed. */
+function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; onClose(): void }) {
+  const { t } = useTranslation();
+  const isNew = role.name === '';
+  const form = useForm({ name: role.name });
+  const { name } = form.values;
+  const [chosen, setChosen] = useState(role.permissions);
+  const isTaken = isNew && all.roles.some((one) => one.name === name);
+  const areas = [...new Set(all.permissions.map(({ area }) => area))];
+  return (
+    <ReasonDialog
+      title={t(isNew ? 'roles.add' : 'roles.change')}
+      explanation={t('roles.setText')}
+      action={t('consentPolicy.save')}
+      blocked={name === '' || isTaken || chosen.length === 0}
+      onClose={onClose}
+      onConfirm={(reason) => api.roles.set.mutate({ name, permissions: [...chosen], reason })}
+      onDone={() => void invalidate(rolesQuery.queryKey)}
+    >
+      <TextInput
+        label={t('roles.name')}
+        {...form.parsed('name', (text) => text.toLowerCase().replace(/\s/g, '-'))}
+        error={isTaken && t('roles.taken')}
+        readOnly={!isNew}
+        maxLength={40}
+        required
+        data-autofocus={isNew || undefined}
+      />
+      <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="xs">
+        {areas.map((area) => {
+          const names = all.permissions.filter((one) => one.area === area).map((one) => one.name);
+          return (
+            <NativeSelect
+              key={area}
+              label={t(`roles.area.${area}`)}
+              data={['', ...names].map((value) => ({
+                value,
+                label: t(`roles.level.${value.split('-')[0] || 'none'}`),
+              }))}
+              value={names.findLast((one) => chosen.includes(one)) ?? ''}
+              onChange={({ currentTarget: { value } }) =>
+                setChosen([...chosen.filter((one) => !names.includes(one)), value].filter(Boolean))
+              }
+            />
+          );
+        })}
+      </SimpleGrid>
+    </ReasonDialog>
   );
 }

@@ -1,15 +1,21 @@
-/** The members of the cluster in short, with the way to their page. */
+/** Overview cards that summarise another page and link to it. */
 import { Group, Text } from '@mantine/core';
+import { IconMail } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
 import type { ClusterSummary } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { TextLink } from '../../components/links.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
-import { Card } from '../../components/surface.tsx';
-import { BodyText } from '../../components/text.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { Card, EmptyState, Surface } from '../../components/surface.tsx';
+import { BodyText, StatusBadge } from '../../components/text.tsx';
+import { ExpiringItem } from '../certificates/expiring/expiring-row.tsx';
 import { CONDITION_TONES, goneOf } from '../cluster/condition-notice.tsx';
 import { Presence } from '../cluster/member-row.tsx';
+import { MessageItem } from '../messages/message-row.tsx';
 
+/** The members of the cluster in short, with the way to their page. */
 export function ClusterCard({ cluster: { condition, members } }: { cluster: ClusterSummary }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -38,5 +44,68 @@ export function ClusterCard({ cluster: { condition, members } }: { cluster: Clus
         </Group>
       ))}
     </Card>
+  );
+}
+
+const DAYS = 30;
+const SHOWN = 4;
+
+/** What ends within a month and is not renewed by the gateway itself, and what happens then. */
+export function ExpiringCard() {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['certificates', 'endings', 'first'],
+    queryFn: () => api.certificates.endings.query({ days: DAYS, pageRows: SHOWN, routine: false }),
+  });
+  const all = (
+    <TextLink size="sm" to="/certificates/ending">
+      {t('overview.allEndings')}
+    </TextLink>
+  );
+  return (
+    <Surface title={t('overview.endings')} aside={all} flush>
+      <QueryResult query={query}>
+        {({ rows }) =>
+          rows.length === 0 ? (
+            <BodyText p="md">{t('overview.nothingEnds')}</BodyText>
+          ) : (
+            rows.map((row) => <ExpiringItem key={`${row.what} ${row.id} ${row.name}`} row={row} />)
+          )
+        }
+      </QueryResult>
+    </Surface>
+  );
+}
+
+const REFRESH_MS = 5_000;
+const LAST = 6; // As tall as the list of processes beside it.
+
+/** The mails that passed last. */
+export function RecentMessages() {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['mails', 'last'],
+    queryFn: () => api.mails.list.query({ limit: LAST }),
+    refetchInterval: REFRESH_MS,
+  });
+  const all = (
+    <TextLink size="sm" to="/mails">
+      {t('overview.allMails')}
+    </TextLink>
+  );
+  return (
+    <Surface title={t('overview.lastMails')} aside={all} flush>
+      <QueryResult query={query}>
+        {({ rows }) =>
+          rows.length === 0 ? (
+            <EmptyState icon={<IconMail />} title={t('mails.none.title')}>
+              {t('mails.none.text')}
+            </EmptyState>
+          ) : (
+            rows.map((row) => <MessageItem key={row.spoolId} row={row} />)
+          )
+        }
+      </QueryResult>
+    </Surface>
   );
 }

@@ -1,26 +1,25 @@
 /** The first page: is all well, what is wrong and what to do, what runs, what came last. */
 
-import { Group, SimpleGrid, Stack } from '@mantine/core';
+import { Group, List, SimpleGrid, Stack } from '@mantine/core';
+import { IconArrowRight } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { overviewQuery } from '../../api/queries.ts';
-import type { Overview } from '../../api/types.ts';
+import type { GatewayStatus, Overview } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
+import { ButtonLink } from '../../components/links.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText } from '../../components/text.tsx';
+import { Card, Figure, PageHeader, Surface } from '../../components/surface.tsx';
+import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { formatBytes } from '../../components/time.tsx';
+import { useInsidePort } from '../../components/use-inside-port.ts';
 import { AlarmLink } from '../system/alerts/alert-words.tsx';
-import { BackupCard } from '../system/backup/backup-card.tsx';
+import { BackupCard } from '../system/backup/backup-status.tsx';
 import { SetupOffer } from '../system/setup/setup-offer.tsx';
 import { AlertList } from './alert-list.tsx';
-import { ClusterCard } from './cluster-card.tsx';
-import { ExpiringCard } from './expiring-card.tsx';
-import { Figures } from './figures.tsx';
-import { FirstSteps } from './first-steps.tsx';
+import { ClusterCard, ExpiringCard, RecentMessages } from './cluster-card.tsx';
 import { FlowCard } from './flow-card.tsx';
-import { ProcessList } from './process-list.tsx';
-import { RecentMessages } from './recent-messages.tsx';
 
 const REFRESH_MS = 5_000;
 
@@ -83,5 +82,85 @@ function Health({ overview }: { overview: Overview }) {
         {status.tryOut && <BodyText>{t('overview.tryOut')}</BodyText>}
       </Group>
     </Notice>
+  );
+}
+
+/** In the try-out: the way to a first protected mail, in three steps. */
+function FirstSteps() {
+  const { t } = useTranslation();
+  const port = useInsidePort();
+  return (
+    <Surface title={t('firstSteps.title')}>
+      <List type="ordered" size="sm" spacing={6} withPadding>
+        {(['send', 'look', 'answer'] as const).map((step) => (
+          <List.Item key={step}>
+            <BodyText>{t(`firstSteps.${step}`, { port })}</BodyText>
+          </List.Item>
+        ))}
+      </List>
+      <Group mt="md">
+        <ButtonLink rightSection={<IconArrowRight size={16} aria-hidden />} to="/mailbox">
+          {t('firstSteps.go')}
+        </ButtonLink>
+      </Group>
+    </Surface>
+  );
+}
+
+/** Four figures that tell whether mail moves: log, spool, queue, free space. */
+function Figures({ status }: { status: GatewayStatus }) {
+  const { t } = useTranslation();
+  const { log, spool, queue } = status;
+  const logTone: Tone = log === null || log.damagedAt !== null ? 'bad' : log.writable ? 'good' : 'warn';
+  const logWord =
+    log === null ? 'away' : log.damagedAt !== null ? 'damaged' : log.writable ? 'writable' : 'readOnly';
+  return (
+    <SimpleGrid cols={{ base: 2, lg: 4 }} spacing={{ base: 'sm', sm: 'lg' }}>
+      <Figure name={t('figure.log')} value={log === null ? '–' : Number(log.head)}>
+        <StatusBadge tone={logTone}>{t(`figure.logState.${logWord}`)}</StatusBadge>
+      </Figure>
+      <Figure name={t('figure.spool')} value={spool.waiting}>
+        <StatusBadge tone={spool.held > 0 ? 'warn' : 'none'}>
+          {t('figure.held', { count: spool.held })}
+        </StatusBadge>
+      </Figure>
+      <Figure name={t('figure.queue')} value={queue.waiting}>
+        <StatusBadge tone={queue.deferred > 0 ? 'warn' : 'none'}>
+          {t('figure.deferred', { count: queue.deferred })}
+        </StatusBadge>
+      </Figure>
+      <Figure name={t('figure.free')} value={formatBytes(spool.freeBytes)}>
+        <StatusBadge tone="none">{t('figure.freeNote')}</StatusBadge>
+      </Figure>
+    </SimpleGrid>
+  );
+}
+
+const TONES = { ready: 'good', starting: 'warn', down: 'bad' } as const;
+
+/** The processes of the gateway, where each listens, and the head of the log. */
+function ProcessList({ status }: { status: GatewayStatus }) {
+  const { t } = useTranslation();
+  return (
+    <Card title={t('overview.processes')}>
+      {status.processes.map(({ name, state, detail }) => (
+        <Group key={name} justify="space-between" wrap="nowrap" align="flex-start" gap="md">
+          <div style={{ minWidth: 0 }}>
+            <RowTitle>{t(`process.${name}`)}</RowTitle>
+            <Caption long>{detail === '' ? t(`processDoes.${name}`) : detail}</Caption>
+          </div>
+          <StatusBadge tone={TONES[state]}>{t(`processState.${state}`)}</StatusBadge>
+        </Group>
+      ))}
+      <RowTitle mt="sm">{t('overview.listeners')}</RowTitle>
+      {status.listeners.map((listener) => (
+        <BodyText key={listener.name}>
+          <code>
+            {listener.address}:{listener.port}
+          </code>{' '}
+          {t(`zone.${listener.zone}`)}
+        </BodyText>
+      ))}
+    </Card>
   );
 }

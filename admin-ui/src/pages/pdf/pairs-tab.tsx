@@ -1,16 +1,23 @@
 /** Pairs of sender and partner: the state of their password, and what an operator can do about it. */
-import { IconFileText } from '@tabler/icons-react';
+
+import { Group, NativeSelect, Stack } from '@mantine/core';
+import { IconBell, IconEye, IconFileText, IconLockOpen, IconRefresh } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPairRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { EmptyState } from '../../components/empty-state.tsx';
+import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { PagedList } from '../../components/searched-list.tsx';
-import { type PairAction, PairItem } from './pair-row.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { PagedList } from '../../components/row-list.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
+import { RevealedSecret } from '../../components/shown-password.tsx';
+import { EmptyState } from '../../components/surface.tsx';
+import { Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { formatDate, formatDateTime } from '../../components/time.tsx';
 import { PdfFigures } from './pdf-figures.tsx';
-import { ShowDialog } from './show-dialog.tsx';
 
 export function PairsTab() {
   const { t } = useTranslation();
@@ -76,5 +83,126 @@ function ActionDialog({ chosen, onClose }: ActionDialogProps) {
       success={t(`pdf.done.${action}`, { recipient })}
       invalidates={[['pdf']]}
     />
+  );
+}
+
+type PairAction = 'show' | 'resend' | 'reset' | 'unlock';
+
+const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
+  'in-force': 'good',
+  invited: 'calm',
+  expired: 'warn',
+  none: 'none',
+};
+
+/** One pair: who writes to whom, the state of the password in words, and a menu of actions. */
+function PairItem({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
+  const { t } = useTranslation();
+  const details = [
+    row.sinceMs === null
+      ? ''
+      : t('pdf.since', {
+          origin: t(`pdf.origin.${row.origin}`),
+          day: formatDate(row.sinceMs),
+        }),
+    row.expiresAtMs === null ? '' : t('pdf.expires', { day: formatDate(row.expiresAtMs) }),
+    row.invitedUntilMs === null ? '' : t('pdf.invitedUntil', { day: formatDate(row.invitedUntilMs) }),
+    row.lockedUntilMs === null ? '' : t('pdf.lockedUntil', { time: formatDateTime(row.lockedUntilMs) }),
+  ].filter((text) => text !== '');
+  return (
+    <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
+      <div style={{ minWidth: 0 }}>
+        <RowTitle long>{row.recipient}</RowTitle>
+        <Caption long>
+          {row.sender === '*' ? t('pdf.allSenders') : t('pdf.from', { sender: row.sender })}
+          {details.map((text) => ` · ${text}`)}
+        </Caption>
+      </div>
+      <Group gap="xs" wrap="nowrap">
+        <StatusBadge tone={row.lockedUntilMs === null ? TONES[row.state] : 'bad'}>
+          {t(row.lockedUntilMs === null ? `pdf.state.${row.state}` : 'pdf.state.locked')}
+        </StatusBadge>
+        <PairMenu row={row} onAction={onAction} />
+      </Group>
+    </Group>
+  );
+}
+
+function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const resendable = row.state === 'in-force' && row.sender !== '*' && row.origin !== 'chosen';
+  const items = [
+    { action: 'show', icon: IconEye, shown: can('pdf.show') && row.passwords > 0 },
+    { action: 'resend', icon: IconBell, shown: can('pdf.resendNotice') && resendable },
+    { action: 'reset', icon: IconRefresh, shown: can('pdf.reset') && row.passwords > 0 },
+    { action: 'unlock', icon: IconLockOpen, shown: can('pdf.unlock') && row.lockedUntilMs !== null },
+  ] as const;
+  if (items.every(({ shown }) => !shown)) return null;
+  return (
+    <RowMenu
+      label={t('pdf.actionsFor', { recipient: row.recipient })}
+      items={items}
+      labelOf={(action) => t(`pdf.action.${action}`)}
+      onAction={onAction}
+    />
+  );
+}
+
+/** Shows a password, the one in force or an earlier one, after a reason that is recorded. */
+function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void }) {
+  const { t } = useTranslation();
+  const [number, setNumber] = useState('');
+  const [password, setPassword] = useState<string | null>(null);
+  const { sender = '', recipient = '' } = row ?? {};
+  const query = useQuery({
+    queryKey: ['pdf', 'pair', sender, recipient],
+    queryFn: () => api.pdf.pair.query({ sender, recipient }),
+    enabled: row !== null,
+  });
+  const history = query.data?.history ?? [];
+  const wanted = number === '' ? String(history[0]?.number ?? '') : number;
+  const show = async (reason: string): Promise<void> => {
+    const shown = await api.pdf.show.mutate({ sender, recipient, number: Number(wanted), reason });
+    setPassword(shown.password);
+  };
+  const close = (): void => {
+    setNumber('');
+    setPassword(null);
+    onClose();
+  };
+  return (
+    <>
+      <ReasonDialog
+        opened={row !== null && password === null}
+        title={t('pdf.action.show')}
+        explanation={t('pdf.explain.show', { recipient })}
+        blocked={wanted === ''}
+        onClose={() => {
+          // A confirmed dialog closes, too: then the password is shown.
+          setPassword((shown) => {
+            if (shown === null) close();
+            return shown;
+          });
+        }}
+        onConfirm={show}
+      >
+        <NativeSelect
+          label={t('pdf.which')}
+          value={wanted}
+          onChange={(event) => setNumber(event.currentTarget.value)}
+          data={history.map((p, i) => ({
+            value: String(p.number),
+            label: `${t(i === 0 && p.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(p.sinceMs)}`,
+          }))}
+        />
+      </ReasonDialog>
+      <Dialog opened={password !== null} onClose={close} title={t('pdf.passwordOf', { recipient })}>
+        <Stack>
+          <Notice tone="calm">{t('pdf.shownText')}</Notice>
+          <RevealedSecret password={password ?? ''} />
+        </Stack>
+      </Dialog>
+    </>
   );
 }

@@ -1,14 +1,16 @@
 /** How passwords are made and handed over, and what stands outside the encryption. */
-import { Code } from '@mantine/core';
+import { Code, NativeSelect, NumberInput, SimpleGrid, Switch, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import type { PdfPolicy } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { NumberField } from '../../components/number-field.tsx';
 import { PolicyForm } from '../../components/policy-form.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Surface } from '../../components/surface.tsx';
 import { BodyText } from '../../components/text.tsx';
-import { PasswordFields, RegistrationFields, SendingFields } from './policy-fields.tsx';
+import type { Form } from '../../components/use-form.ts';
 
 const KEY = ['pdf', 'policy'];
 
@@ -50,5 +52,111 @@ export function PolicyTab() {
         </PolicyForm>
       )}
     </QueryResult>
+  );
+}
+
+interface FieldsProps {
+  readonly form: Form<PdfPolicy>;
+}
+
+/** The fields of the policy of PDF mail, topic by topic. */
+function PasswordFields({ form }: FieldsProps) {
+  const { t } = useTranslation();
+  return (
+    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+      <Choice form={form} name="passwordPer" options={['pair', 'recipient']} />
+      <Choice form={form} name="form" options={['digits', 'groups', 'words']} />
+      <NumberField label={t('pdf.policy.bits')} min={80} max={256} {...form.field('bits')} />
+      <NumberInput
+        label={t('pdf.policy.expiresAfterDays')}
+        placeholder={t('pdf.policy.never')}
+        min={1}
+        max={3650}
+        value={form.values.expiresAfterDays ?? ''}
+        onChange={(days) => form.setValues({ expiresAfterDays: days === '' ? null : Number(days) })}
+      />
+      <Choice form={form} name="delivery" options={['sender', 'messenger']} />
+      <Address form={form} name="messengerUrl" />
+      <NumberField
+        label={t('pdf.policy.chosenCharactersMin')}
+        min={10}
+        max={64}
+        {...form.field('chosenCharactersMin')}
+      />
+      <Switch
+        label={t('pdf.policy.senderMayState', { command: form.values.commands.password })}
+        {...form.checkbox('senderMayState')}
+      />
+    </SimpleGrid>
+  );
+}
+
+function RegistrationFields({ form }: FieldsProps) {
+  const { t } = useTranslation();
+  return (
+    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+      <Switch label={t('pdf.policy.selfRegistration')} {...form.checkbox('selfRegistration')} />
+      <NumberField
+        label={t('pdf.policy.registrationDays')}
+        min={1}
+        max={60}
+        {...form.field('registration.expiresAfterDays')}
+      />
+      <TextInput
+        label={t('pdf.policy.remindAfterDays')}
+        {...form.parsed('registration.remindAfterDays', (text) => text.match(/\d+/g)?.map(Number) ?? [])}
+        value={form.values.registration.remindAfterDays.join(', ')}
+      />
+      <Address form={form} name="portalUrl" />
+      <Choice form={form} name="secondFactor" options={['none', 'mail']} />
+      <NumberField
+        label={t('pdf.policy.replyExpiresAfterDays')}
+        min={1}
+        max={3650}
+        {...form.field('replyExpiresAfterDays')}
+      />
+      <Switch label={t('pdf.policy.readOnline')} {...form.checkbox('readOnline')} />
+    </SimpleGrid>
+  );
+}
+
+function SendingFields({ form }: FieldsProps) {
+  const { t } = useTranslation();
+  return (
+    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+      <Choice form={form} name="encryption" options={['aes-256', 'aes-128']} />
+      <Choice form={form} name="subject" options={['neutral', 'copied']} />
+      <Switch label={t('pdf.policy.attachOriginal')} {...form.checkbox('attachOriginal')} />
+    </SimpleGrid>
+  );
+}
+
+type ChoiceName = 'passwordPer' | 'form' | 'delivery' | 'secondFactor' | 'encryption' | 'subject';
+
+interface ChoiceProps extends FieldsProps {
+  readonly name: ChoiceName;
+  readonly options: readonly string[];
+}
+
+function Choice({ form, name, options }: ChoiceProps) {
+  const { t } = useTranslation();
+  return (
+    <NativeSelect
+      label={t(`pdf.policy.${name}`)}
+      {...form.field(name)}
+      data={options.map((option) => ({ value: option, label: t(`pdf.policyWord.${option}`) }))}
+    />
+  );
+}
+
+function Address({ form, name }: FieldsProps & { readonly name: 'messengerUrl' | 'portalUrl' }) {
+  const { t } = useTranslation();
+  return (
+    <TextInput
+      type="url"
+      label={t(`pdf.policy.${name}`)}
+      placeholder="https://"
+      {...form.parsed(name, (text) => text.trim() || null)}
+    />
   );
 }

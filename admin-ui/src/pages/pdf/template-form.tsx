@@ -1,4 +1,4 @@
-/** Logo, colour and texts of one mail domain; an empty field is the built-in text. */
+/** The PDF template of each mail domain: form and preview. */
 import {
   Button,
   ColorInput,
@@ -9,18 +9,23 @@ import {
   Stack,
   Textarea,
   TextInput,
+  Title,
 } from '@mantine/core';
-import { useState } from 'react';
+import { useDebouncedValue } from '@mantine/hooks';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfTemplate } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { runs, SecondaryButton } from '../../components/buttons.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { fileAsBase64 } from '../../components/save-file.ts';
+import { TemplateEditor } from '../../components/template-choice.tsx';
+import { Hint, ItemTitle, LongText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
-import { TemplatePreview } from './template-preview.tsx';
 
 type Language = keyof PdfTemplate['texts'];
 type TextName = keyof PdfTemplate['texts'][Language];
@@ -45,7 +50,8 @@ const EMPTY: PdfTemplate = {
   texts: { en: NO_TEXTS, de: NO_TEXTS, nl: NO_TEXTS, fr: NO_TEXTS },
 };
 
-export function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null }) {
+/** Logo, colour and texts of one mail domain; an empty field is the built-in text. */
+function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null }) {
   const { t } = useTranslation();
   const can = useCan();
   const form = useForm(own ?? EMPTY);
@@ -143,5 +149,74 @@ function LogoField({ logo, onChange }: LogoFieldProps) {
         </Button>
       )}
     </Group>
+  );
+}
+
+const DEBOUNCE_MS = 400;
+const SHEETS = ['cover', 'last', 'mail', 'notice', 'invitation'] as const;
+type Sheet = (typeof SHEETS)[number];
+
+interface TemplatePreviewProps {
+  readonly domain: string;
+  readonly template: PdfTemplate;
+  readonly language: keyof PdfTemplate['texts'];
+}
+
+/** What the form makes of the pages and mails that a partner sees, as it stands, before it is saved. */
+function TemplatePreview({ domain, template, language }: TemplatePreviewProps) {
+  const { t } = useTranslation();
+  const id = useId();
+  const [sheet, setSheet] = useState<Sheet>('cover');
+  const [settled] = useDebouncedValue(template, DEBOUNCE_MS);
+  const query = useQuery({
+    queryKey: ['pdf', 'preview', domain, language, sheet, settled],
+    queryFn: () => api.pdf.preview.mutate({ domain, language, sheet, template: settled }),
+    placeholderData: keepPreviousData,
+    gcTime: 0, // Each keystroke makes another one.
+  });
+  const name = t(`pdf.template.preview.sheetWord.${sheet}`);
+  return (
+    <section aria-labelledby={id} className="sg-beside">
+      <Title order={3} id={id} mb="xs">
+        {t('pdf.template.preview.title')}
+      </Title>
+      <NativeSelect
+        label={t('pdf.template.preview.sheet')}
+        mb="sm"
+        value={sheet}
+        onChange={(event) => setSheet(event.currentTarget.value as Sheet)}
+        data={SHEETS.map((value) => ({ value, label: t(`pdf.template.preview.sheetWord.${value}`) }))}
+      />
+      <QueryResult query={query}>
+        {(preview) =>
+          preview.kind === 'picture' ? (
+            <img
+              className="sg-sheet"
+              src={`data:image/svg+xml,${encodeURIComponent(preview.svg)}`}
+              alt={t('pdf.template.preview.picture', { sheet: name })}
+            />
+          ) : (
+            <div className="sg-sheet sg-sheet-text">
+              <Hint>{t('pdf.template.preview.subject')}</Hint>
+              <ItemTitle mb="sm">{preview.subject}</ItemTitle>
+              <LongText style={{ whiteSpace: 'pre-wrap' }}>{preview.text}</LongText>
+            </div>
+          )
+        }
+      </QueryResult>
+    </section>
+  );
+}
+
+/** How the PDFs of each mail domain look. */
+export function TemplatesTab() {
+  const { t } = useTranslation();
+  return (
+    <TemplateEditor
+      title={t('pdf.template.title')}
+      queryKey={['pdf', 'templates']}
+      load={() => api.pdf.templates.query()}
+      form={(domain, own) => <TemplateForm domain={domain} own={own} />}
+    />
   );
 }

@@ -1,19 +1,23 @@
-/** The draft is not in force: who saved it, and the ways on: now, at a chosen time, or not at all. */
-import { Button, Group, Stack, TextInput } from '@mantine/core';
+/** Publishing, scheduling and discarding a draft, and reverting to the previous rule set. */
+import { Button, Group, List, Stack, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PolicyState } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { formatDateTime } from '../../components/time.tsx';
 import { useForm } from '../../components/use-form.ts';
+import { DraftDiff } from './draft-diff.tsx';
 import { usePolicyScope } from './editor/policy-scope.ts';
-import { RuleSetNotes } from './rule-set-notes.tsx';
 
 type ActionName = 'publish' | 'schedule' | 'unschedule' | 'discard';
 
+/** The draft is not in force: who saved it, and the ways on: now, at a chosen time, or not at all. */
 export function DraftNotice({ state: { draft, version } }: { state: PolicyState }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -82,5 +86,70 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
         {comesIntoForce && <RuleSetNotes ruleSet={draft} />}
       </ReasonDialog>
     </Notice>
+  );
+}
+
+/** Back to the rules that were in force before, after a look at what that changes. */
+export function UndoButton({ state: { canUndo, version, published } }: { state: PolicyState }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const whose = usePolicyScope();
+  const [opened, setOpened] = useState(false);
+  const before = useQuery({
+    queryKey: ['policy', 'before', whose, version],
+    queryFn: () => api.policy.before.query(whose),
+    enabled: opened,
+  });
+  if (!canUndo || !can('policy.undo')) return null;
+  return (
+    <>
+      <SecondaryButton onClick={() => setOpened(true)}>{t('rules.undo')}</SecondaryButton>
+      <ReasonDialog
+        opened={opened}
+        title={t('rules.undo')}
+        explanation={t('rules.undoText')}
+        blocked={!before.data}
+        onClose={() => setOpened(false)}
+        onConfirm={(reason) => api.policy.undo.mutate({ ...whose, version, reason })}
+        success={t('rules.undoDone')}
+        invalidates={[['policy']]}
+      >
+        <QueryResult query={before}>
+          {(ruleSet) =>
+            ruleSet && (
+              <>
+                <RuleSetNotes ruleSet={ruleSet} />
+                <DraftDiff before={published?.source ?? ''} after={ruleSet.source} />
+              </>
+            )
+          }
+        </QueryResult>
+      </ReasonDialog>
+    </>
+  );
+}
+
+type AnalysedRuleSet = Pick<NonNullable<PolicyState['draft']>, 'book' | 'problems' | 'gaps'>;
+
+/** What a rule book does that its author may not mean: rules that can never hold, mail that no rule is for. */
+export function RuleSetNotes({ ruleSet: { book, problems, gaps } }: { ruleSet: AnalysedRuleSet }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      {problems.length > 0 && (
+        <Notice tone="bad" title={t('rules.neverHold')}>
+          <List size="sm">
+            {problems.map(({ path, message }) => (
+              <List.Item key={`${path} ${message}`}>
+                <strong>{book.rules[Number(path.split('.')[1])]?.name}</strong>: {message}
+              </List.Item>
+            ))}
+          </List>
+        </Notice>
+      )}
+      {gaps.map(({ direction, covered }) => (
+        <Notice key={direction} tone="warn" title={t(`rules.gap.${direction}.${covered}`)} />
+      ))}
+    </>
   );
 }

@@ -1,15 +1,30 @@
 /** A message that is never sent: what would the rules do with it, and why. */
-import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
+import {
+  Button,
+  CloseButton,
+  FileButton,
+  Group,
+  NativeSelect,
+  SegmentedControl,
+  SimpleGrid,
+  Stack,
+  Switch,
+  Textarea,
+  TextInput,
+} from '@mantine/core';
+import { IconMail } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { StackForm } from '../../components/forms.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
+import { NumberField } from '../../components/number-field.tsx';
 import { Surface } from '../../components/surface.tsx';
+import { LongText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
-import { useForm } from '../../components/use-form.ts';
-import { DryRunFields } from './dry-run-form.tsx';
-import { EMPTY_MESSAGE, explain } from './dry-run-mail.ts';
+import { type Form, useForm } from '../../components/use-form.ts';
+import { EMPTY_MESSAGE, explain, type TestMessage } from './dry-run-mail.ts';
 import { DryRunResult } from './dry-run-result.tsx';
+import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 import { usePolicyScope } from './editor/policy-scope.ts';
 
 const ZONES = ['inside', 'outside'] as const;
@@ -56,4 +71,107 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
       </Stack>
     </Stack>
   );
+}
+
+interface DryRunFieldsProps {
+  readonly form: Form<TestMessage>;
+}
+
+/** The fields about the mail that is only tried: a message file, or what conditions look at. */
+function DryRunFields({ form }: DryRunFieldsProps) {
+  const { t } = useTranslation();
+  const isStated = form.values.file === null;
+  return (
+    <>
+      <MessageFile {...form.field('file')} />
+      <Textarea
+        label={t('dryRun.recipients')}
+        description={t(isStated ? 'dryRun.recipientsHelp' : 'dryRun.envelopeHelp')}
+        {...form.field('recipients')}
+        autosize
+        minRows={1}
+        required={isStated}
+      />
+      <SimpleGrid cols={{ base: 1, sm: 2 }}>
+        <TextInput label={t('dryRun.sender')} {...form.field('sender')} />
+        {isStated && <StatedFields form={form} />}
+        <TextInput
+          type="datetime-local"
+          label={conditionText(t, 'time.name')}
+          {...form.field('receivedAt')}
+        />
+        <YesNo kind="peerTls" name="tls" form={form} />
+      </SimpleGrid>
+    </>
+  );
+}
+
+function MessageFile({ value: file, onChange }: { value: File | null; onChange(file: File | null): void }) {
+  const { t } = useTranslation();
+  if (file !== null) {
+    return (
+      <Group gap="xs">
+        <IconMail size={18} aria-hidden />
+        <LongText>{file.name}</LongText>
+        <CloseButton aria-label={t('dryRun.withoutFile')} onClick={() => onChange(null)} />
+      </Group>
+    );
+  }
+  return (
+    <Group>
+      <FileButton accept=".eml,message/rfc822" onChange={onChange}>
+        {(props) => (
+          <Button variant="default" {...props}>
+            {t('dryRun.file')}
+          </Button>
+        )}
+      </FileButton>
+    </Group>
+  );
+}
+
+/** What a message file says by itself. */
+function StatedFields({ form }: DryRunFieldsProps) {
+  const { t } = useTranslation();
+  const kinds = useConditionKinds();
+  const line = (name: 'subject' | 'attachment') => (
+    <TextInput label={t(`dryRun.${name}`)} {...form.field(name)} />
+  );
+  const choice = (name: 'priority' | 'sensitivity', before: readonly string[]) => {
+    const { field } = kinds[name];
+    const options = field.type === 'choice' ? field.options : [];
+    return (
+      <NativeSelect
+        label={conditionText(t, `${name}.name`)}
+        {...form.field(name)}
+        data={[
+          ...before,
+          ...options.map((value) => ({ value, label: conditionText(t, `${name}.labels.${value}`) })),
+        ]}
+      />
+    );
+  };
+  return (
+    <>
+      {line('subject')}
+      <NumberField label={t('dryRun.size')} {...form.field('sizeKb')} min={0} />
+      {line('attachment')}
+      {choice('priority', [])}
+      {choice('sensitivity', [''])}
+      <YesNo kind="isEncrypted" name="encrypted" form={form} />
+      <YesNo kind="isSigned" name="signed" form={form} />
+      <YesNo kind="isCalendar" name="calendar" form={form} />
+    </>
+  );
+}
+
+interface YesNoProps extends DryRunFieldsProps {
+  /** The condition that asks for it. */
+  readonly kind: 'peerTls' | 'isEncrypted' | 'isSigned' | 'isCalendar';
+  readonly name: 'tls' | 'encrypted' | 'signed' | 'calendar';
+}
+
+function YesNo({ kind, name, form }: YesNoProps) {
+  const { t } = useTranslation();
+  return <Switch label={conditionText(t, `${kind}.name`)} {...form.checkbox(name)} />;
 }

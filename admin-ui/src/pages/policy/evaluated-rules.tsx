@@ -4,8 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { EvaluatedCondition, EvaluatedRule } from '../../api/types.ts';
-import { StatusBadge } from '../../components/mark.tsx';
-import { Hint } from '../../components/text.tsx';
+import { Hint, StatusBadge } from '../../components/text.tsx';
 import { type ConditionKinds, conditionKindsQuery } from './editor/condition-kinds.ts';
 import { conditionWords } from './editor/rule-words.ts';
 

@@ -1,6 +1,6 @@
 /** Who reads the mail of absent colleagues, now and later. */
 
-import { Group } from '@mantine/core';
+import { Checkbox, Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,14 +8,13 @@ import { api } from '../../api/client.ts';
 import type { DelegateRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
+import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Card } from '../../components/surface.tsx';
-import { Caption, Hint, RowTitle } from '../../components/text.tsx';
+import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { formatDate } from '../../components/time.tsx';
-import { DelegateDialog } from './delegate-dialog.tsx';
+import { useForm } from '../../components/use-form.ts';
 
 const DELEGATES_KEY = ['deputies'];
 
@@ -96,5 +95,61 @@ function DelegateItem({ row, onEnd }: { row: DelegateRow; onEnd: (() => void) | 
         </SecondaryButton>
       )}
     </Group>
+  );
+}
+
+const EMPTY = { address: '', deputy: '', from: '', until: '', reason: '', alone: false, withPrivate: false };
+
+/** Midnight where the operator sits; `days` later. */
+function dayStart(text: string, days: number): number {
+  const [year = 0, month = 1, day = 1] = text.split('-').map(Number);
+  return new Date(year, month - 1, day + days).getTime();
+}
+
+/** Appoints a deputy for an absent colleague: from the first day to the end of the last one. */
+function DelegateDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
+  const { t } = useTranslation();
+  const form = useForm(EMPTY);
+  const { address, deputy, from, until, alone, withPrivate, reason } = form.values;
+  const appoint = () =>
+    api.deputies.appoint.mutate({
+      address: address.trim(),
+      deputy: deputy.trim(),
+      fromMs: dayStart(from, 0),
+      untilMs: dayStart(until, 1),
+      keepsMail: !alone,
+      withPrivate,
+      reason: reason.trim(),
+    });
+  const field = (name: 'address' | 'deputy' | 'from' | 'until' | 'reason', type: string) => (
+    <TextInput
+      type={type}
+      label={t(`deputies.field.${name}`)}
+      {...form.field(name)}
+      required
+      {...(type === 'date' && { flex: '1 1 150px' })}
+      {...(name === 'address' && { 'data-autofocus': true })}
+    />
+  );
+  return (
+    <FormDialog
+      opened={opened}
+      title={t('deputies.appoint')}
+      explanation={t('deputies.text')}
+      form={form}
+      onClose={onClose}
+      onSubmit={appoint}
+      invalidates={[['deputies']]}
+    >
+      {field('address', 'email')}
+      {field('deputy', 'email')}
+      <Group align="flex-end">
+        {field('from', 'date')}
+        {field('until', 'date')}
+      </Group>
+      <Checkbox label={t('deputies.field.alone')} {...form.checkbox('alone')} />
+      <Checkbox label={t('deputies.field.withPrivate')} {...form.checkbox('withPrivate')} />
+      {field('reason', 'text')}
+    </FormDialog>
   );
 }

@@ -1,6 +1,6 @@
 /** What rules know of people: the lists that are imported, and the number of seats. */
 
-import { Group } from '@mantine/core';
+import { Group, NumberInput } from '@mantine/core';
 import { IconFileImport, IconTrash } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -9,16 +9,16 @@ import { api } from '../../api/client.ts';
 import { directoryListsQuery } from '../../api/queries.ts';
 import type { ImportedList } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { IconButton, SecondaryButton } from '../../components/buttons.tsx';
+import { IconButton, SecondaryButton, SubtleButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { Card } from '../../components/surface.tsx';
-import { Caption, Hint, RowTitle } from '../../components/text.tsx';
+import { BodyText, Caption, Hint, RowTitle } from '../../components/text.tsx';
 import { RelativeTime } from '../../components/time.tsx';
-import { GroupCycles } from './directories/group-cycles.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { ImportListDialog } from './directories/import-list-dialog.tsx';
-import { SeatsSummary } from './seats-summary.tsx';
+import { GroupCycles } from './directories/import-preview.tsx';
 
 export function DirectoryCard() {
   const { t } = useTranslation();
@@ -91,6 +91,54 @@ function ImportedListItem({ list, onRemove }: { list: ImportedList; onRemove: ((
           onClick={onRemove}
         />
       )}
+    </Group>
+  );
+}
+
+/** How many people have a seat, and the number at which operators want to be warned. */
+function SeatsSummary() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [opened, setOpened] = useState(false);
+  const form = useForm({ limit: '' as number | string });
+  const { limit } = form.values;
+  const { data } = useQuery({ queryKey: ['people', 'seats'], queryFn: () => api.directory.seats.query() });
+  if (!data) return null;
+  return (
+    <Group justify="space-between" gap="sm">
+      <BodyText>
+        {data.limit === null
+          ? t('seats.taken', { count: data.taken })
+          : t('seats.ofLimit', { taken: data.taken, limit: data.limit })}
+      </BodyText>
+      {can('directory.limitSeats') && (
+        <SubtleButton
+          onClick={() => {
+            form.setValues({ limit: data.limit ?? '' });
+            setOpened(true);
+          }}
+        >
+          {t('seats.change')}
+        </SubtleButton>
+      )}
+      <ReasonDialog
+        opened={opened}
+        title={t('seats.title')}
+        explanation={t('seats.text')}
+        action={t('seats.save')}
+        onClose={() => setOpened(false)}
+        onConfirm={(reason) =>
+          api.directory.limitSeats.mutate({ limit: limit === '' ? null : Number(limit), reason })
+        }
+        invalidates={[['people', 'seats']]}
+      >
+        <NumberInput
+          label={t('seats.limit')}
+          description={t('seats.limitHelp')}
+          {...form.field('limit')}
+          min={1}
+        />
+      </ReasonDialog>
     </Group>
   );
 }

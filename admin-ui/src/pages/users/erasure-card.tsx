@@ -1,22 +1,23 @@
 /** Erasure of what is held about an address: the way to its preview, and the erasures so far with their statements. */
-import { Group, TextInput } from '@mantine/core';
+import { Button, Checkbox, Group, Stack, Text, TextInput, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { ALL_QUERIES, invalidate } from '../../api/query-client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { InlineForm } from '../../components/forms.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { RowList } from '../../components/row-list.tsx';
 import { saveFile } from '../../components/save-file.ts';
 import { Card, Surface } from '../../components/surface.tsx';
-import { Caption, Hint, RowTitle } from '../../components/text.tsx';
+import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { formatDate } from '../../components/time.tsx';
+import { toast } from '../../components/toast.tsx';
 import { useAction } from '../../components/use-action.ts';
-import type { Form } from '../../components/use-form.ts';
-import { useForm } from '../../components/use-form.ts';
-import { ErasurePreview } from './erasure-preview.tsx';
+import { type Form, useForm } from '../../components/use-form.ts';
 
 type ErasureRow = Awaited<ReturnType<typeof api.erasure.list.query>>[number];
 
@@ -108,5 +109,80 @@ function ErasureItem({ row: { address, position, atMs, actor, reason } }: { row:
         </SecondaryButton>
       )}
     </Group>
+  );
+}
+
+interface PreviewProps {
+  readonly preview: Awaited<ReturnType<typeof api.erasure.preview.query>>;
+  onDone(): void;
+}
+
+/** What an erasure would take, cause and leave; and its confirmation, by typing the address. */
+function ErasurePreview({ preview, onDone }: PreviewProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [confirming, setConfirming] = useState(false);
+  const form = useForm({ despiteWaiting: false });
+  const { despiteWaiting } = form.values;
+  const { address, isPossible, goes, follows, remains, otherAddresses, waiting } = preview;
+  const mayWait = waiting.mails + waiting.silent.length > 0;
+  const erase = async (reason: string): Promise<void> => {
+    await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
+    toast(t('erasure.done', { address }));
+    await invalidate(ALL_QUERIES); // Nearly every list may have had something of it.
+  };
+  return (
+    <Stack gap="sm">
+      {!isPossible && <Notice tone="calm">{t('erasure.nothing', { address })}</Notice>}
+      <Points
+        title={t('erasure.goesTitle')}
+        lines={goes.map(({ kind, count }) => `${t(`erasure.goes.${kind}`)}: ${count}`)}
+      />
+      <Points title={t('erasure.followsTitle')} lines={follows.map((one) => t(`erasure.follows.${one}`))} />
+      <Points
+        title={t('erasure.remainsTitle')}
+        lines={remains.map(({ kind, count, names }) =>
+          t(`erasure.remains.${kind}`, { number: count, names: names.join(', ') }),
+        )}
+      />
+      <Points title={t('erasure.othersTitle')} lines={otherAddresses} />
+      {isPossible && can('erasure.erase') && (
+        <Group>
+          <Button color="red.9" onClick={() => setConfirming(true)}>
+            {t('erasure.begin')}
+          </Button>
+        </Group>
+      )}
+      <ReasonDialog
+        opened={confirming}
+        title={t('erasure.title')}
+        explanation={t('erasure.sure', { address })}
+        action={t('erasure.action')}
+        dangerous
+        word={address}
+        blocked={mayWait && !despiteWaiting}
+        onClose={() => setConfirming(false)}
+        onConfirm={erase}
+        onDone={onDone}
+      >
+        {mayWait && <Checkbox label={t('erasure.despite')} {...form.checkbox('despiteWaiting')} />}
+      </ReasonDialog>
+    </Stack>
+  );
+}
+
+function Points({ title, lines }: { title: string; lines: readonly string[] }) {
+  if (lines.length === 0) return null;
+  return (
+    <div>
+      <Title order={3} size="sm">
+        {title}
+      </Title>
+      <Text component="ul" size="sm" className="sg-long" my={4} pl="lg">
+        {lines.map((line) => (
+          <li key={line}>{line}</li>
+        ))}
+      </Text>
+    </div>
   );
 }

@@ -9,19 +9,17 @@ import type { UserRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
 import { IconButton, SecondaryButton } from '../../components/buttons.tsx';
-import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { StatusBadge } from '../../components/mark.tsx';
-import { PageHeader } from '../../components/page-head.tsx';
-import { PagedList } from '../../components/searched-list.tsx';
-import { Caption, RowTitle } from '../../components/text.tsx';
-import { CreateKeysDialog } from './create-keys-dialog.tsx';
+import { RadioGroupField } from '../../components/number-field.tsx';
+import { PagedList } from '../../components/row-list.tsx';
+import { EmptyState, PageHeader } from '../../components/surface.tsx';
+import { Caption, RowTitle, StatusBadge } from '../../components/text.tsx';
+import { useForm } from '../../components/use-form.ts';
 import { DelegatesCard } from './delegates-card.tsx';
 import { DirectoriesCard } from './directories/directories-card.tsx';
 import { DirectoryCard } from './directory-card.tsx';
 import { DomainsCard } from './domains-card.tsx';
-import { EnrollDialog } from './enroll-dialog.tsx';
-import { EnrollListDialog } from './enroll-list-dialog.tsx';
+import { EnrollDialog, EnrollListDialog } from './enroll-dialog.tsx';
 import { ErasureCard } from './erasure-card.tsx';
 import { UserCard } from './user-card.tsx';
 
@@ -149,5 +147,30 @@ function UserItem({ row, onKeys, onWithdraw }: UserItemProps) {
         )}
       </Group>
     </Group>
+  );
+}
+
+/** Makes a person's keys now instead of at first need, so that partners can be given them. */
+function CreateKeysDialog({ address, onClose }: { address: string; onClose(): void }) {
+  const { t } = useTranslation();
+  const form = useForm({ technology: 'smime' as 'smime' | 'openpgp' });
+  const { technology } = form.values;
+  return (
+    <ReasonDialog
+      title={t('people.createKeys.title', { address })}
+      explanation={t('people.createKeys.text')}
+      action={t('domainKeys.renew.action')}
+      needed={false}
+      onClose={onClose}
+      onConfirm={(reason) => api.certificates.createKeys.mutate({ address, technology, reason })}
+      success={t('people.createKeys.done', { address })}
+      invalidates={[['people'], ['certificates']]}
+    >
+      <RadioGroupField<typeof technology>
+        label={t('list.what')}
+        {...form.field('technology')}
+        choices={{ smime: t('technology.smime'), openpgp: t('technology.openpgp') }}
+      />
+    </ReasonDialog>
   );
 }

@@ -1,18 +1,29 @@
 /** Accounts of partners: in which state each is, and what an operator can do for its owner. */
-import { NativeSelect } from '@mantine/core';
-import { IconMailbox } from '@tabler/icons-react';
+import { Group, Menu, NativeSelect, SimpleGrid } from '@mantine/core';
+import {
+  IconDeviceMobileOff,
+  IconHistory,
+  IconLock,
+  IconLockOpen,
+  IconMail,
+  IconMailbox,
+  IconRefresh,
+} from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { WebmailAccountRow } from '../../api/types.ts';
-import { EmptyState } from '../../components/empty-state.tsx';
-import { PagedList } from '../../components/searched-list.tsx';
-import { type AccountAction, AccountItem } from './account-row.tsx';
-import { ChangeDialog } from './change-dialog.tsx';
-import { HistoryDialog } from './history-dialog.tsx';
-import { PasswordDialog } from './password-dialog.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { QueryResult } from '../../components/query-result.tsx';
+import { PagedList } from '../../components/row-list.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
+import { EmptyState, Figure } from '../../components/surface.tsx';
+import { Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { formatBytes, formatDate } from '../../components/time.tsx';
+import { ChangeDialog, HistoryDialog, PasswordDialog } from './password-dialog.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
-import { WebmailFigures } from './webmail-figures.tsx';
 
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
 
@@ -61,5 +72,104 @@ export function AccountsTab() {
       <ChangeDialog action="secondStep" address={addressFor('secondStep')} onClose={close} />
       <HistoryDialog address={addressFor('history')} onClose={close} />
     </>
+  );
+}
+
+type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
+
+const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
+  invited: 'calm',
+  told: 'calm',
+  chosen: 'good',
+  closed: 'none',
+};
+
+/** One account: whose it is, its state in words, and a menu of what can be done. */
+function AccountItem({ row, onAction }: { row: WebmailAccountRow; onAction(action: AccountAction): void }) {
+  const { t } = useTranslation();
+  const details = [
+    t('webmail.opened', { day: formatDate(row.openedAtMs) }),
+    row.state === 'told' && t('webmail.passwordMade', { day: formatDate(row.passwordAtMs) }),
+    row.state === 'chosen' && t('webmail.passwordChosen', { day: formatDate(row.passwordAtMs) }),
+    row.invitedUntilMs !== null && t('webmail.invitedUntil', { day: formatDate(row.invitedUntilMs) }),
+    row.closed && t(`webmail.closedBy.${row.closed.by}`, { day: formatDate(row.closed.atMs) }),
+  ].filter(Boolean);
+  return (
+    <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
+      <div style={{ minWidth: 0 }}>
+        <RowTitle long>{row.address}</RowTitle>
+        <Caption long>{details.join(' · ')}</Caption>
+      </div>
+      <Group gap="xs" wrap="nowrap">
+        <StatusBadge tone={TONES[row.state]} wraps>
+          {t(`webmail.state.${row.state}`)}
+        </StatusBadge>
+        <AccountMenu row={row} onAction={onAction} />
+      </Group>
+    </Group>
+  );
+}
+
+function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(action: AccountAction): void }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const isOpen = row.state !== 'closed';
+  const items = [
+    { action: 'reset', icon: IconRefresh, shown: can('webmail.resetPassword') && isOpen },
+    {
+      action: 'secondStep',
+      icon: IconDeviceMobileOff,
+      shown: can('webmail.removeSecondStep') && (row.state === 'chosen' || row.state === 'told'),
+    },
+    { action: 'reopen', icon: IconLockOpen, shown: can('webmail.reopen') && !isOpen },
+    { action: 'history', icon: IconHistory, shown: can('webmail.history') },
+    { action: 'close', icon: IconLock, shown: can('webmail.close') && isOpen },
+  ] as const;
+  return (
+    <RowMenu
+      label={t('webmail.actionsFor', { address: row.address })}
+      items={items}
+      labelOf={(action) => t(`webmail.action.${action}`)}
+      onAction={onAction}
+    >
+      {can('mails.list') && (
+        <Menu.Item
+          leftSection={<IconMail size={16} aria-hidden />}
+          renderRoot={(props) => (
+            <Link to="/mails" search={{ to: row.address, left: 'webmail' }} {...props} />
+          )}
+        >
+          {t('webmail.mails')}
+        </Menu.Item>
+      )}
+    </RowMenu>
+  );
+}
+
+/** Figures of webmail: accounts, and what lies in their mailboxes. */
+function WebmailFigures() {
+  const { t, i18n } = useTranslation();
+  const shareOf = (part: number, all: number): string =>
+    all === 0 ? '–' : (part / all).toLocaleString(i18n.language, { style: 'percent' });
+  const query = useQuery({
+    queryKey: [...WEBMAIL_KEY, 'statistics'],
+    queryFn: () => api.webmail.statistics.query(),
+  });
+  return (
+    <QueryResult query={query}>
+      {({ byState, items, itemsBytes, letters, readWithinDay, answered }) => (
+        <SimpleGrid cols={{ base: 2, lg: 3 }} spacing={{ base: 'sm', sm: 'lg' }}>
+          <Figure name={t('webmail.figure.inUse')} value={byState.chosen} />
+          <Figure name={t('webmail.figure.waiting')} value={byState.told + byState.invited} />
+          <Figure name={t('webmail.figure.items')} value={items ?? '–'} />
+          <Figure
+            name={t('webmail.figure.bytes')}
+            value={itemsBytes === null ? '–' : formatBytes(itemsBytes)}
+          />
+          <Figure name={t('webmail.figure.read')} value={shareOf(readWithinDay, letters)} />
+          <Figure name={t('webmail.figure.answered')} value={shareOf(answered, letters)} />
+        </SimpleGrid>
+      )}
+    </QueryResult>
   );
 }

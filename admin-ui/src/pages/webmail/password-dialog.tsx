@@ -1,12 +1,16 @@
-/** A new password for a partner, whose account may be closed: after a reason, shown once. */
+/** Dialogs for one webmail account. */
 import { Stack } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
 import { RevealedSecret } from '../../components/shown-password.tsx';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { formatDateTime } from '../../components/time.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 interface PasswordDialogProps {
@@ -16,6 +20,7 @@ interface PasswordDialogProps {
   onClose(): void;
 }
 
+/** A new password for a partner, whose account may be closed: after a reason, shown once. */
 export function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
   const { t } = useTranslation();
   const [shown, setShown] = useState<{ address: string; password: string } | null>(null);
@@ -46,5 +51,63 @@ export function PasswordDialog({ action, address, onClose }: PasswordDialogProps
         </Stack>
       </Dialog>
     </>
+  );
+}
+
+const CHANGES = {
+  close: { call: api.webmail.close, done: 'webmail.closed' },
+  secondStep: { call: api.webmail.removeSecondStep, done: 'webmail.secondStepRemoved' },
+} as const;
+
+interface ChangeDialogProps {
+  readonly action: keyof typeof CHANGES;
+  /** Null: not asked for. */
+  readonly address: string | null;
+  onClose(): void;
+}
+
+/** Closes an account, or removes the second step of its owner: after a reason. */
+export function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
+  const { t } = useTranslation();
+  return (
+    <ReasonDialog
+      opened={address !== null}
+      title={t(`webmail.action.${action}`)}
+      explanation={t(`webmail.explain.${action}`, { address })}
+      dangerous
+      onClose={onClose}
+      onConfirm={async (reason) => address && CHANGES[action].call.mutate({ address, reason })}
+      success={t(CHANGES[action].done, { address })}
+      invalidates={[WEBMAIL_KEY]}
+    />
+  );
+}
+
+/** `address` null: closed. */
+export function HistoryDialog({ address, onClose }: { address: string | null; onClose(): void }) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: [...WEBMAIL_KEY, 'history', address],
+    queryFn: () => api.webmail.history.query({ address: address ?? '' }),
+    enabled: address !== null,
+  });
+  return (
+    <Dialog opened={address !== null} onClose={onClose} title={t('webmail.historyOf', { address })}>
+      <QueryResult query={query}>
+        {(events) => (
+          <div>
+            {events.map(({ version, atMs, kind, actor, reason }) => (
+              <div key={version} className="sg-row">
+                <RowTitle>{t(`event.${kind}`, kind)}</RowTitle>
+                <Caption long>
+                  {formatDateTime(atMs)} · {actor.replace(/^(?:operator|partner|node)\//, '')}
+                </Caption>
+                {reason !== '' && <LongText>{reason}</LongText>}
+              </div>
+            ))}
+          </div>
+        )}
+      </QueryResult>
+    </Dialog>
   );
 }

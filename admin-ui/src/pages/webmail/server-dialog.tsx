@@ -3,7 +3,7 @@ import { Code, List, Textarea, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useSession } from '../../auth/use-session.ts';
-import { CopyTextButton } from '../../components/copy-text-button.tsx';
+import { CopyTextButton } from '../../components/buttons.tsx';
 import { FormDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { BodyText } from '../../components/text.tsx';

@@ -9,14 +9,13 @@ import { AT } from '../../api/past.ts';
 import type { WebmailServerRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton, SecondaryButton } from '../../components/buttons.tsx';
-import { EmptyState } from '../../components/empty-state.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Surface } from '../../components/surface.tsx';
-import { Caption, ItemTitle } from '../../components/text.tsx';
+import { EmptyState, Surface } from '../../components/surface.tsx';
+import { Caption, ItemTitle, StatusBadge } from '../../components/text.tsx';
+import { formatBytes, RelativeTime } from '../../components/time.tsx';
 import { ServerDialog } from './server-dialog.tsx';
-import { ServerHealth } from './server-health.tsx';
 import { useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
 
 export function ServersTab() {
@@ -82,5 +81,46 @@ export function ServersTab() {
         </>
       )}
     </QueryResult>
+  );
+}
+
+/** How a webmail server is, as this gateway finds it: in one word, then in figures. */
+function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
+  const { t } = useTranslation();
+  if (health === null) return <StatusBadge tone="calm">{t('webmail.health.new')}</StatusBadge>;
+  const { problem, seenAtMs, counts, behindSinceMs } = health;
+  const facts = counts
+    ? [
+        t('webmail.health.items', { count: counts.items }),
+        t('webmail.health.free', { size: formatBytes(counts.freeBytes) }),
+      ]
+    : [];
+  return (
+    <>
+      {problem === null ? (
+        <StatusBadge tone="good">{t('webmail.health.well')}</StatusBadge>
+      ) : (
+        <StatusBadge tone="bad" wraps>
+          {t(`webmail.problem.${problem.kind}`, { text: problem.text })}
+        </StatusBadge>
+      )}
+      {behindSinceMs !== null && (
+        <StatusBadge tone="warn" wraps>
+          {t('webmail.health.behind')} <RelativeTime atMs={behindSinceMs} />
+        </StatusBadge>
+      )}
+      {problem !== null && (
+        <Caption>
+          {seenAtMs === null ? (
+            t('webmail.health.never')
+          ) : (
+            <>
+              {t('webmail.health.seen')} <RelativeTime atMs={seenAtMs} />
+            </>
+          )}
+        </Caption>
+      )}
+      {facts.length > 0 && <Caption>{facts.join(' · ')}</Caption>}
+    </>
   );
 }

@@ -1,13 +1,20 @@
 /** Webmail: the accounts of partners, the servers that have their mailboxes, and what holds for all. */
+
+import { Button } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { RuleSet } from '../../api/types.ts';
 import { PanelTabs } from '../../auth/page-tabs.tsx';
 import { useCan } from '../../auth/use-session.ts';
-import { PageHeader } from '../../components/page-head.tsx';
+import { ButtonLink } from '../../components/links.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { PageHeader } from '../../components/surface.tsx';
 import { AccountsTab } from './accounts-tab.tsx';
 import { PolicyTab } from './policy-tab.tsx';
 import { ServersTab } from './servers-tab.tsx';
-import { SetupNotice } from './setup-notice.tsx';
+import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
 const TABS = [
   { name: 'accounts', needs: 'webmail.accounts', content: AccountsTab },
@@ -28,3 +35,61 @@ export function WebmailPage() {
     </>
   );
 }
+
+interface SetupNoticeProps {
+  readonly tab: string | null;
+  onTab(tab: 'servers' | 'policy'): void;
+}
+
+/** What is still missing before a mail can go to webmail, one thing at a time. */
+function SetupNotice({ tab, onTab }: SetupNoticeProps) {
+  const { t } = useTranslation();
+  const missing = useMissing();
+  if (missing === null) return null;
+  const words = {
+    mt: 'xs',
+    variant: 'default',
+    size: 'xs',
+    children: t(`webmail.missing.${missing}.action`),
+  };
+  return (
+    <Notice tone="calm" title={t(`webmail.missing.${missing}.title`)}>
+      {t(`webmail.missing.${missing}.text`)}
+      {tab !== missing && (
+        <div>
+          {missing === 'rule' ? (
+            <ButtonLink {...words} to="/rules" />
+          ) : (
+            <Button {...words} onClick={() => onTab(missing)} />
+          )}
+        </div>
+      )}
+    </Notice>
+  );
+}
+
+/** Null also for what this operator may not see. */
+function useMissing(): 'servers' | 'policy' | 'rule' | null {
+  const servers = useWebmailServers().data;
+  const policy = useWebmailPolicy().data;
+  const can = useCan();
+  const rules = useQuery({
+    queryKey: ['policy', ''],
+    queryFn: () => api.policy.state.query(),
+    enabled: can('policy.state'),
+  }).data;
+  const pdf = useQuery({
+    queryKey: ['pdf', 'policy'],
+    queryFn: () => api.pdf.policy.query(),
+    enabled: can('pdf.policy'),
+  }).data;
+  if (servers?.length === 0) return 'servers';
+  if (policy?.url === null) return 'policy';
+  if (!servers || !policy || !rules?.published || !pdf) return null;
+  return pdf.policy.readOnline || usesWebmail(rules.published.book) ? null : 'rule';
+}
+
+const usesWebmail = ({ rules }: RuleSet): boolean =>
+  rules
+    .flatMap(({ passes }) => passes.flatMap(({ actions }) => actions))
+    .some((one) => one.do === 'linkFiles' || (one.do === 'encrypt' && one.methods.includes('webmail')));

@@ -1,19 +1,22 @@
 /** Our own certification authorities: the root, what issues below it, and their revocation lists. */
 
-import { Stack } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import type { AuthorityRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
+import { certificateLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { PageHeader, Surface } from '../../../components/surface.tsx';
+import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { formatDate } from '../../../components/time.tsx';
 import { CertificateTabs } from '../certificate-tabs.tsx';
-import { AuthorityItem } from './authority-row.tsx';
 import { CompanyRootCard } from './company-root-card.tsx';
 import { DomainKeysCard } from './domain-keys-card.tsx';
 import { HsmKeysCard } from './hsm-keys-card.tsx';
@@ -78,4 +81,35 @@ export function AuthoritiesPage() {
       />
     </>
   );
+}
+
+/** One authority of our own: what it issues now, until when, and how its revocation list is. */
+function AuthorityItem({ row }: { row: AuthorityRow }) {
+  const { t } = useTranslation();
+  const facts = [
+    row.purpose === 'root' ? t('authorities.root') : t('authorities.below', { name: row.issuer }),
+    t('certificates.until', { day: formatDate(row.notAfterMs) }),
+    t('authorities.inUse', { count: row.inUse }),
+    row.list === null
+      ? t('authorities.noList')
+      : t('authorities.list', { count: row.list.lines, day: formatDate(row.list.nextUpdateMs) }),
+  ];
+  return (
+    <Link {...certificateLink(row.certificate)} className="sg-row-link">
+      <Group justify="space-between" gap="xs">
+        <RowTitle long>{row.name}</RowTitle>
+        <AuthorityState row={row} />
+      </Group>
+      <Caption long>{facts.join(' · ')}</Caption>
+    </Link>
+  );
+}
+
+function AuthorityState({ row }: { row: AuthorityRow }) {
+  const { t } = useTranslation();
+  if (row.revoked) return <StatusBadge tone="bad">{t('authorities.state.revoked')}</StatusBadge>;
+  if (row.key === 'away') return <StatusBadge tone="good">{t('authorities.state.away')}</StatusBadge>;
+  if (row.issues.length === 0) return <StatusBadge tone="none">{t('authorities.state.rests')}</StatusBadge>;
+  const what = row.issues.length > 1 ? 'all' : (row.issues[0] ?? 'people');
+  return <StatusBadge tone="good">{t(`authorities.state.${what}`)}</StatusBadge>;
 }

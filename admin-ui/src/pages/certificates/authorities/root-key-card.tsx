@@ -1,18 +1,17 @@
 /** Where the root's private key is: on the gateways, or in a safe and here for an hour. */
-import { Group, PasswordInput } from '@mantine/core';
+import { FileInput, Group, PasswordInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { saveFile } from '../../../components/save-file.ts';
+import { ReasonDialog, type ReasonDialogProps } from '../../../components/form-dialog.tsx';
+import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { Surface } from '../../../components/surface.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useApprovalRedirect } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { KeyFileDialog } from './key-file-dialog.tsx';
 
 const PASSWORD_CHARS_MIN = 12; // The server's own limit for this file.
 type Step = 'save' | 'remove' | 'lend';
@@ -93,5 +92,38 @@ export function RootKeyCard({ place }: { place: 'here' | 'away' }) {
         invalidates={[['authorities']]}
       />
     </Surface>
+  );
+}
+
+interface KeyFileDialogProps extends Omit<ReasonDialogProps, 'onConfirm'> {
+  onConfirm(request: { base64: string; password: string; reason: string }): Promise<unknown>;
+}
+
+/** A change that needs the file of the root's key from the safe, with its password. */
+function KeyFileDialog({ onConfirm, ...dialog }: KeyFileDialogProps) {
+  const { t } = useTranslation();
+  const form = useForm({ file: null as File | null, password: '' });
+  const { file, password } = form.values;
+  return (
+    <ReasonDialog
+      {...dialog}
+      form={form}
+      blocked={file === null || password === ''}
+      onConfirm={async (reason) => file && onConfirm({ base64: await fileAsBase64(file), password, reason })}
+    >
+      <FileInput
+        label={t('authorities.key.file')}
+        placeholder="root-key.p12"
+        accept=".p12,.pfx"
+        {...form.field('file')}
+        required
+      />
+      <PasswordInput
+        label={t('authorities.key.filePassword')}
+        {...form.field('password')}
+        autoComplete="off"
+        required
+      />
+    </ReasonDialog>
   );
 }

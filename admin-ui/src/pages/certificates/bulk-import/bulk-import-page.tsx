@@ -10,12 +10,11 @@ import { RowButton } from '../../../components/buttons.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { BodyText, LongText } from '../../../components/text.tsx';
+import { PageHeader, Surface } from '../../../components/surface.tsx';
+import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { ImportReportRows, SHOWN } from './import-report-rows.tsx';
+import { About, OUTCOME_TONES } from '../report-list.tsx';
 import { useImportJob } from './use-import-job.ts';
 
 export function BulkImportPage() {
@@ -163,4 +162,30 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
       {children}
     </Surface>
   );
+}
+
+type Entry = ImportJob['entries'][number];
+
+/** Entries of a mass import, those that were refused first; the whole list is in the file that can be saved. */
+const SHOWN = 100; // A page of them; nobody scrolls through thousands.
+
+function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
+  const { t } = useTranslation();
+  const isRefused = (entry: Entry): boolean => entry.outcome === 'refused';
+  const shown = [...entries.filter(isRefused), ...entries.filter((entry) => !isRefused(entry))].slice(
+    0,
+    SHOWN,
+  );
+  return shown.map((entry, index) => (
+    // biome-ignore lint/suspicious/noArrayIndexKey: entries of a file have no name but their place in it.
+    <div className="sg-row" key={index}>
+      <Group justify="space-between" gap="xs">
+        <RowTitle long>{entry.name}</RowTitle>
+        <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</StatusBadge>
+      </Group>
+      <Caption long>{entry.file}</Caption>
+      {entry.about && <About about={entry.about} />}
+      {entry.note !== '' && <LongText>{entry.note}</LongText>}
+    </div>
+  ));
 }

@@ -1,19 +1,19 @@
 /** Keys that came for an address, each beside the one in use: compared and decided here. */
-import { Button, Group, SimpleGrid } from '@mantine/core';
+import { Button, Group, SimpleGrid, Text } from '@mantine/core';
 import { IconCircleCheck } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { Conflict } from '../../../api/types.ts';
+import type { CertificateRow, Conflict } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { EmptyState } from '../../../components/empty-state.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
-import { PagedList } from '../../../components/searched-list.tsx';
-import { ItemTitle } from '../../../components/text.tsx';
+import { certificateLink, TextLink } from '../../../components/links.tsx';
+import { PagedList } from '../../../components/row-list.tsx';
+import { EmptyState, PageHeader } from '../../../components/surface.tsx';
+import { BodyText, Caption, ItemTitle, LongText } from '../../../components/text.tsx';
 import { CertificateTabs } from '../certificate-tabs.tsx';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
-import { ComparedKey } from './compared-key.tsx';
+import { formatFingerprint, formatValidity, shortName } from '../short-name.ts';
 
 interface Deciding {
   readonly conflict: Conflict;
@@ -79,5 +79,36 @@ function ConflictItem({ conflict, onDecide }: { conflict: Conflict; onDecide(one
         </Group>
       )}
     </section>
+  );
+}
+
+/** One of two keys side by side: what tells them apart, and the fingerprint to read out on the telephone. */
+function ComparedKey({ title, row }: { title: string; row: CertificateRow | null }) {
+  const { t } = useTranslation();
+  return (
+    <div>
+      <Caption>{title}</Caption>
+      {row === null ? (
+        <BodyText>{t('conflicts.nothing')}</BodyText>
+      ) : (
+        <>
+          <TextLink size="sm" className="sg-long" {...certificateLink(row.id)}>
+            {shortName(row.name)}
+          </TextLink>
+          <LongText>
+            {[t(`technology.${row.technology}`), row.algorithm, shortName(row.issuer)]
+              .filter((text) => text !== '')
+              .join(' · ')}
+          </LongText>
+          <BodyText>{formatValidity(row.notBeforeMs, row.notAfterMs, t)}</BodyText>
+          <BodyText>
+            {t('certificate.origin')}: {t(`origin.${row.isAutocrypt ? 'autocrypt' : row.origin}`)}
+          </BodyText>
+          <Text size="xs" className="sg-long">
+            <code>{formatFingerprint(row.fingerprint)}</code>
+          </Text>
+        </>
+      )}
+    </div>
   );
 }

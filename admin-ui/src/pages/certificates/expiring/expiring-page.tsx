@@ -1,19 +1,20 @@
 /** What ends when: what goes on by itself, and what somebody has to do before. */
 
-import { Button, Group, SegmentedControl } from '@mantine/core';
+import { Button, Group, SegmentedControl, Switch } from '@mantine/core';
 import { IconCalendarCheck } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ExpiringRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { EmptyState } from '../../../components/empty-state.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
-import { PagedList } from '../../../components/searched-list.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { PagedList } from '../../../components/row-list.tsx';
+import { EmptyState, PageHeader } from '../../../components/surface.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { CertificateTabs } from '../certificate-tabs.tsx';
 import { ImportDialog } from '../import-dialog.tsx';
 import { ExpiringItem } from './expiring-row.tsx';
-import { OwnerNotices } from './owner-notices.tsx';
 
 const DAYS = ['30', '90', '365'] as const;
 const WHOSE = ['all', 'ours', 'partners'] as const;
@@ -70,6 +71,31 @@ export function ExpiringPage() {
           </EmptyState>
         }
       />
+    </>
+  );
+}
+
+const KEY = ['certificates', 'owner-notices'];
+
+/** The switch for mails to people whose certificate ends and cannot be renewed here. */
+function OwnerNotices() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
+  const choose = useAction((wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted }), {
+    invalidates: [KEY],
+  });
+  if (!query.data) return null;
+  return (
+    <>
+      <Switch
+        label={t('ending.owners.label')}
+        description={t('ending.owners.text')}
+        checked={query.data.wanted}
+        disabled={!can('certificates.chooseOwnerNotices') || choose.isPending}
+        onChange={(event) => choose.mutate(event.currentTarget.checked)}
+      />
+      <ErrorNotice error={choose.error} />
     </>
   );
 }

@@ -6,8 +6,7 @@ import { shownNowMs } from '../../../api/past.ts';
 import type { ExpiringRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
-import { StatusBadge, type Tone } from '../../../components/mark.tsx';
-import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
 
 const DAY_MS = 86_400_000;

@@ -1,13 +1,23 @@
 /** Where keys of partners are looked for, and a search by hand. */
-import { Stack } from '@mantine/core';
+import { Group, Stack, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import type { FoundKey, SourceFindings } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { PageHeader } from '../../../components/page-head.tsx';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { InlineForm } from '../../../components/forms.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
+import { Card, PageHeader } from '../../../components/surface.tsx';
+import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.tsx';
+import { toast } from '../../../components/toast.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { CertificateTabs } from '../certificate-tabs.tsx';
-import { FindCard } from './find-card.tsx';
+import { About } from '../report-list.tsx';
 import { KEY_SEARCH, SourcesForm } from './sources-form.tsx';
 
 export function KeyServersPage() {
@@ -27,5 +37,98 @@ export function KeyServersPage() {
         )}
       </QueryResult>
     </>
+  );
+}
+
+/** A search by hand: what each server has for an address, and what of it is imported. */
+function FindCard() {
+  const { t } = useTranslation();
+  const form = useForm({ address: '' });
+  const { address } = form.values;
+  const [taking, setTaking] = useState<{ source: string; key: FoundKey } | null>(null);
+  const find = useAction(() => api.keySearch.find.mutate({ address: address.trim() }));
+  const submit = form.onSubmit(() => {
+    if (address.trim() !== '') find.mutate();
+  });
+  const take = async (reason: string): Promise<void> => {
+    if (!taking) return;
+    const { source, key } = taking;
+    const why = t('keyServers.foundAt', { source, reason });
+    const report = await api.certificates.import.mutate({
+      fileName: source,
+      base64: key.base64,
+      reason: why,
+    });
+    const [first] = report.entries;
+    if (report.entries.every(({ outcome }) => outcome === 'refused')) throw new Error(first?.note ?? '');
+    toast(t('keyServers.imported'));
+    find.mutate();
+  };
+  return (
+    <Card title={t('keyServers.find')} gap="md">
+      <InlineForm onSubmit={submit}>
+        <TextInput
+          flex="1 1 220px"
+          type="email"
+          label={t('keyServers.findAddress')}
+          placeholder="partner@example.com"
+          {...form.field('address')}
+        />
+        <SecondaryButton type="submit" loading={find.isPending}>
+          {t('keyServers.findNow')}
+        </SecondaryButton>
+      </InlineForm>
+      <ErrorNotice error={find.error} />
+      <Stack gap="md" aria-live="polite">
+        {find.data?.length === 0 && <BodyText>{t('keyServers.nobodyAsked')}</BodyText>}
+        {find.data?.map((findings) => (
+          <Findings
+            key={findings.source}
+            findings={findings}
+            onTake={(key) => setTaking({ source: findings.source, key })}
+          />
+        ))}
+      </Stack>
+      <ReasonDialog
+        opened={taking !== null}
+        title={t('keyServers.import')}
+        explanation={t('keyServers.importText')}
+        onClose={() => setTaking(null)}
+        onConfirm={take}
+      >
+        {taking?.key.entry.about && <About about={taking.key.entry.about} />}
+      </ReasonDialog>
+    </Card>
+  );
+}
+
+function Findings({ findings, onTake }: { findings: SourceFindings; onTake(key: FoundKey): void }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { source, problem, keys } = findings;
+  return (
+    <div>
+      <RowTitle>{source}</RowTitle>
+      {problem !== '' && <BodyText>{t('keyServers.problem', { problem })}</BodyText>}
+      {problem === '' && keys.length === 0 && <BodyText>{t('keyServers.knowsNone')}</BodyText>}
+      <Stack gap="sm" mt={4}>
+        {keys.map((key) => (
+          <Group key={key.entry.id ?? key.base64} justify="space-between" align="flex-start" wrap="nowrap">
+            <div style={{ minWidth: 0 }}>
+              <LongText>
+                {t(`imported.${key.entry.what}`)}: {key.entry.name}
+              </LongText>
+              {key.entry.about && <About about={key.entry.about} />}
+              {key.entry.note !== '' && <Caption>{key.entry.note}</Caption>}
+            </div>
+            {key.entry.outcome === 'new' && can('certificates.import') ? (
+              <RowButton onClick={() => onTake(key)}>{t('keyServers.import')}</RowButton>
+            ) : (
+              <Text size="xs">{t(`importOutcome.${key.entry.outcome}`)}</Text>
+            )}
+          </Group>
+        ))}
+      </Stack>
+    </div>
   );
 }

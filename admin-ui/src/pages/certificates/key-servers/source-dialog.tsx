@@ -3,10 +3,13 @@ import { PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
 import { FormDialog } from '../../../components/form-dialog.tsx';
-import { RadioGroupField } from '../../../components/radio-choice.tsx';
-import { changedUser, StartTlsField, TrustedCaField } from '../../../components/server-fields.tsx';
-import type { Form } from '../../../components/use-form.ts';
-import { splitList, useForm } from '../../../components/use-form.ts';
+import {
+  changedUser,
+  RadioGroupField,
+  StartTlsField,
+  TrustedCaField,
+} from '../../../components/number-field.tsx';
+import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 
 interface SourceDialogProps {
   readonly source: KeySource;

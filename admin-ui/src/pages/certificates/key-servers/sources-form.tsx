@@ -1,23 +1,20 @@
 /** The list of servers in their order, and the limits; saved together, with a reason. */
 import { Button, Group, Menu, TextInput } from '@mantine/core';
-import { IconPlus, IconWorldSearch } from '@tabler/icons-react';
+import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { KeySearchState, KeySource } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { EmptyState } from '../../../components/empty-state.tsx';
+import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { NumberField } from '../../../components/number-field.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Card, Surface } from '../../../components/surface.tsx';
-import { BodyText, Caption } from '../../../components/text.tsx';
+import { Card, EmptyState, Surface } from '../../../components/surface.tsx';
+import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { splitList, useForm } from '../../../components/use-form.ts';
-import { newSource, SOURCE_KINDS } from './new-source.ts';
 import { SourceDialog } from './source-dialog.tsx';
-import { SourceItem } from './source-row.tsx';
 
 /** Of the query that gives the state. */
 export const KEY_SEARCH = ['keySearch'];
@@ -151,4 +148,73 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
       />
     </>
   );
+}
+
+interface SourceItemProps {
+  readonly source: KeySource;
+  /** Null: not possible, or not allowed. */
+  readonly onEdit: (() => void) | null;
+  readonly onUp: (() => void) | null;
+  readonly onRemove: (() => void) | null;
+}
+
+/** One server of the list: what it is, whom it is asked about, what its word counts. */
+function SourceItem({ source, onEdit, onUp, onRemove }: SourceItemProps) {
+  const { t } = useTranslation();
+  const { name, kind, addresses, vouches } = source;
+  const facts = [
+    t(`keyServers.kind.${kind}.name`),
+    'server' in source ? source.server : '',
+    addresses.length > 0 ? t('keyServers.for', { addresses: addresses.join(', ') }) : t('keyServers.forAll'),
+    t(vouches ? 'keyServers.believed' : 'keyServers.checked'),
+  ];
+  const actions = [
+    { act: onUp, icon: IconArrowUp, label: t('keyServers.up', { name }) },
+    { act: onEdit, icon: IconPencil, label: t('keyServers.edit', { name }) },
+    { act: onRemove, icon: IconTrash, label: t('keyServers.remove', { name }) },
+  ];
+  return (
+    <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
+      <div style={{ minWidth: 0 }}>
+        <RowTitle truncate>{name}</RowTitle>
+        <Caption long>{facts.filter((text) => text !== '' && text !== name).join(' · ')}</Caption>
+      </div>
+      <Group gap={4} wrap="nowrap">
+        {actions.map(({ act, icon: Icon, label }) =>
+          act === null ? null : (
+            <IconButton key={label} icon={Icon} label={label} title={label} onClick={act} />
+          ),
+        )}
+      </Group>
+    </Group>
+  );
+}
+
+/** What a source begins with, by its kind. Pure. */
+const SOURCE_KINDS = ['wkd', 'ldap', 'dane', 'vks', 'hkp'] as const;
+
+function newSource(kind: KeySource['kind'], name: string): KeySource {
+  const common = { name, addresses: [], vouches: false };
+  switch (kind) {
+    // The partner's own domain says whose key it is: nobody knows better.
+    case 'wkd':
+      return { kind, ...common, vouches: true };
+    case 'dane':
+      return { kind, ...common, vouches: true };
+    case 'vks':
+      return { kind, ...common, server: 'https://keys.openpgp.org', authority: null };
+    case 'hkp':
+      return { kind, ...common, server: 'hkps://', authority: null };
+    case 'ldap':
+      return {
+        kind,
+        ...common,
+        server: 'ldap://',
+        startTls: false,
+        authority: null,
+        base: '',
+        filter: '',
+        user: null,
+      };
+  }
 }

@@ -5,22 +5,20 @@ import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { CertificateDetail } from '../../../api/types.ts';
+import type { CertificateDetail, CertificateRow, MessageRow } from '../../../api/types.ts';
 import { HistoryLink } from '../../../auth/history-link.tsx';
 import { useCan } from '../../../auth/use-session.ts';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Card, Surface } from '../../../components/surface.tsx';
+import { Card, PageHeader, Surface } from '../../../components/surface.tsx';
 import { Caption, Fact, Hint, ItemTitle, RowTitle } from '../../../components/text.tsx';
-import { formatDate, formatDateTime } from '../../../components/time.tsx';
+import { formatDate, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import { formatFingerprint } from '../short-name.ts';
 import { SigningRequest } from '../signing-request.tsx';
 import { CapabilitiesCard } from './capabilities-card.tsx';
 import { CertificateActions } from './certificate-actions.tsx';
 import { CertificateState } from './certificate-state.tsx';
-import { LastUse } from './last-use.tsx';
 import { ScopeCard } from './scope-card.tsx';
 
 const route = getRouteApi('/certificates/$technology/$fingerprint');
@@ -172,4 +170,43 @@ function History({ certificate }: { certificate: CertificateDetail }) {
       {certificate.history.length === 0 && <Hint>{t('certificate.noHistory')}</Hint>}
     </Card>
   );
+}
+
+const SEARCHED_ROWS = 25; // The latest mails; who wants more looks at the list.
+
+interface LastUseProps {
+  readonly address: string;
+  readonly technology: CertificateRow['technology'];
+}
+
+/** When a key was last used for mail of an address, and the way to all of its mails. */
+function LastUse({ address, technology }: LastUseProps) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['mails', 'last-use', address],
+    queryFn: () => api.mails.list.query({ search: address, limit: SEARCHED_ROWS }),
+  });
+  const last = query.data?.rows.find((row) => isProtected(row, technology));
+  return (
+    <div>
+      <TextLink size="sm" className="sg-long" to="/mails" search={{ search: address }}>
+        {t('certificate.mails', { address })}
+      </TextLink>
+      {last && (
+        <Hint>
+          {t(last.zone === 'outside' ? 'certificate.lastIn' : 'certificate.lastOut')}{' '}
+          <RelativeTime atMs={last.atMs} />
+        </Hint>
+      )}
+    </div>
+  );
+}
+
+/** What came in tells only that it was protected, what left also how. */
+function isProtected(
+  { zone, verdict, protections }: MessageRow,
+  technology: LastUseProps['technology'],
+): boolean {
+  if (zone !== 'outside') return protections.some((text) => text.startsWith(technology));
+  return verdict !== null && (verdict.signature !== 'none' || verdict.encryption !== 'none');
 }

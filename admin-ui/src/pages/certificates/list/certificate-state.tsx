@@ -3,7 +3,7 @@
 import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../../api/past.ts';
 import type { CertificateRow } from '../../../api/types.ts';
-import { StatusBadge, type Tone } from '../../../components/mark.tsx';
+import { StatusBadge, type Tone } from '../../../components/text.tsx';
 
 type State =
   | 'checking'

@@ -2,32 +2,33 @@
 
 import { Box, Button, Group, SegmentedControl, Stack } from '@mantine/core';
 import { useDebouncedValue, useDisclosure } from '@mantine/hooks';
-import { IconCertificate, IconUpload } from '@tabler/icons-react';
+import { IconCertificate, IconDownload, IconUpload } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { fetchAllPages } from '../../../components/all-pages.ts';
-import { EmptyState } from '../../../components/empty-state.tsx';
+import { runs, SecondaryButton } from '../../../components/buttons.tsx';
 import { ExportButton } from '../../../components/export-button.tsx';
 import { ButtonLink, certificateLink } from '../../../components/links.tsx';
-import { SortSelect } from '../../../components/order-choice.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { SearchField, SortSelect } from '../../../components/number-field.tsx';
 import { Pager } from '../../../components/pager.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { SearchField } from '../../../components/search-field.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { saveFile } from '../../../components/save-file.ts';
+import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
 import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { formatDate } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
 import { CertificateTabs } from '../certificate-tabs.tsx';
 import { ImportDialog } from '../import-dialog.tsx';
 import { shortName } from '../short-name.ts';
-import { BulkExport } from './bulk-export.tsx';
-import { certificateColumns } from './certificate-columns.ts';
-import { CertificateState } from './certificate-state.tsx';
+import { CertificateState, stateOf } from './certificate-state.tsx';
 
 const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 25;
@@ -177,3 +178,34 @@ function CertificateItem({ row }: { row: CertificateRow }) {
     </Link>
   );
 }
+
+/** All that a search has found, as one file. */
+function BulkExport({ kind, search }: { kind: 'own' | 'partner'; search: string }) {
+  const { t } = useTranslation();
+  const saving = useAction(async () => saveFile(await api.certificates.exportMany.query({ kind, search })));
+  return (
+    <>
+      <ErrorNotice error={saving.error} />
+      <Group>
+        <SecondaryButton leftSection={<IconDownload size={16} aria-hidden />} {...runs(saving)}>
+          {t('export.many')}
+        </SecondaryButton>
+      </Group>
+    </>
+  );
+}
+
+/** Certificates and keys when their list is sorted or saved. */
+const certificateColumns = (t: TFunction): Column<CertificateRow>[] => [
+  { label: t('list.address'), value: (row) => row.addresses.join(' '), order: 'address' },
+  { label: t('list.name'), value: (row) => row.name },
+  {
+    label: t('list.what'),
+    value: (row) =>
+      `${t(`certificateKind.${row.kind}`)}, ${t(`technology.${row.technology}`)}, ${row.algorithm}`,
+  },
+  { label: t('list.issuer'), value: (row) => row.issuer },
+  { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true, order: 'notAfterMs' },
+  { label: t('list.state'), value: (row) => t(`certificateState.${stateOf(row, Date.now())}`) },
+  { label: t('list.id'), value: (row) => row.id },
+];

@@ -1,6 +1,6 @@
 /** The servers that stamp signatures with the time: set, tried, removed. */
 
-import { Stack } from '@mantine/core';
+import { FileInput, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
 import { IconClockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -8,18 +8,19 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { AddButton } from '../../../components/buttons.tsx';
-import { EmptyState } from '../../../components/empty-state.tsx';
+import { AddButton, RowButton, runs } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { fileAsBase64 } from '../../../components/save-file.ts';
+import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
+import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
+import { formatDate, formatDateTime } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 import { CertificateTabs } from '../certificate-tabs.tsx';
 import { LogStampsCard } from './log-stamps-card.tsx';
-import { TimeStampServerDialog } from './time-stamp-server-dialog.tsx';
-import { TimeStampServerItem } from './time-stamp-server-row.tsx';
 
 export function TimeStampsPage() {
   const { t } = useTranslation();
@@ -82,5 +83,129 @@ export function TimeStampsPage() {
         invalidates={[['time-stamps']]}
       />
     </>
+  );
+}
+
+interface LineProps {
+  readonly server: TimeStampServerRow;
+  onEdit(): void;
+  onRemove(): void;
+}
+
+/** One time stamp server: how it is asked, whom it has to lead to, and whether it answers now. */
+function TimeStampServerItem({ server, onEdit, onRemove }: LineProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { url, user, policy, trusted } = server;
+  const trial = useAction(() => api.timeStamps.try.mutate({ url }));
+  const facts = [
+    ...(user === null ? [] : [t('timeStamps.signsIn', { user })]),
+    ...(policy === null ? [] : [t('timeStamps.byPolicy', { policy })]),
+    ...trusted.map(({ name, notAfterMs }) => t('timeStamps.trusts', { name, day: formatDate(notAfterMs) })),
+  ];
+  return (
+    <div className="sg-row">
+      <RowTitle long>{url}</RowTitle>
+      <Stack gap={2} mt={4}>
+        {facts.map((fact) => (
+          <LongText key={fact}>{fact}</LongText>
+        ))}
+      </Stack>
+      <Group gap="xs" mt="sm">
+        <RowButton {...runs(trial)}>{t('timeStamps.try')}</RowButton>
+        {can('timeStamps.set') && (
+          <>
+            <RowButton onClick={onEdit}>{t('timeStamps.edit')}</RowButton>
+            <RowButton onClick={onRemove}>{t('timeStamps.remove.action')}</RowButton>
+          </>
+        )}
+      </Group>
+      {trial.data && (
+        <Stack mt="sm">
+          <Notice tone={trial.data.ok ? 'good' : 'bad'}>
+            {trial.data.ok
+              ? t('timeStamps.works', {
+                  at: formatDateTime(trial.data.atMs),
+                  authority: trial.data.authority,
+                })
+              : t('timeStamps.fails', { why: trial.data.why })}
+          </Notice>
+        </Stack>
+      )}
+      <ErrorNotice error={trial.error} />
+    </div>
+  );
+}
+
+interface DialogProps {
+  /** Null: a new one. */
+  readonly server: TimeStampServerRow | null;
+  onClose(): void;
+}
+
+/** Adds a time stamp server, or changes one. */
+function TimeStampServerDialog({ server, onClose }: DialogProps) {
+  const { t } = useTranslation();
+  const form = useForm({
+    url: server?.url ?? '',
+    user: server?.user ?? '',
+    password: '',
+    policy: server?.policy ?? '',
+    file: null as File | null,
+  });
+  const { url, user, password, policy, file } = form.values;
+  const save = async (reason: string): Promise<void> => {
+    await api.timeStamps.set.mutate({
+      url: url.trim(),
+      user: user.trim() || null,
+      policy: policy.trim() || null,
+      ...(password !== '' && { password }),
+      ...(file && { trusted: { base64: await fileAsBase64(file) } }),
+      reason,
+    });
+  };
+  return (
+    <ReasonDialog
+      title={t(server ? 'timeStamps.editTitle' : 'timeStamps.add')}
+      explanation={t('timeStamps.dialogText')}
+      action={t('timeStamps.save')}
+      blocked={url.trim() === ''}
+      onClose={onClose}
+      onConfirm={save}
+      invalidates={[['time-stamps']]}
+    >
+      <TextInput
+        type="url"
+        data-autofocus
+        label={t('timeStamps.field.url')}
+        placeholder="https://"
+        {...form.field('url')}
+        readOnly={server !== null}
+        required
+      />
+      <FileInput
+        label={t('timeStamps.field.trusted')}
+        description={t(server?.trusted.length ? 'timeStamps.keepsTrusted' : 'timeStamps.whichTrusted')}
+        placeholder={t('timeStamps.choose')}
+        accept=".pem,.crt,.cer,.der,.p7b,.p7c"
+        {...form.field('file')}
+        clearable
+      />
+      <TextInput label={t('timeStamps.field.user')} {...form.field('user')} autoComplete="off" />
+      {user.trim() !== '' && (
+        <PasswordInput
+          label={t('timeStamps.field.password')}
+          description={server?.user ? t('timeStamps.keepsPassword') : undefined}
+          {...form.field('password')}
+          autoComplete="new-password"
+        />
+      )}
+      <TextInput
+        label={t('timeStamps.field.policy')}
+        description={t('timeStamps.policyHelp')}
+        placeholder="1.3.6.1.4.1…"
+        {...form.field('policy')}
+      />
+    </ReasonDialog>
   );
 }

@@ -4,10 +4,9 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow, CloudSettings } from '../../../api/types.ts';
 import { FormDialog } from '../../../components/form-dialog.tsx';
-import { RadioGroupField } from '../../../components/radio-choice.tsx';
-import type { Form } from '../../../components/use-form.ts';
-import { splitList, useForm } from '../../../components/use-form.ts';
-import { CLOUD_KEY } from './use-cloud.ts';
+import { RadioGroupField } from '../../../components/number-field.tsx';
+import { type Form, splitList, useForm } from '../../../components/use-form.ts';
+import { CLOUD_KEY } from './cloud-step.tsx';
 
 interface CloudDialogProps {
   /** Null: a new one. */

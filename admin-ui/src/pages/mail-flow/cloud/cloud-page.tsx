@@ -10,16 +10,13 @@ import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { EmptyState } from '../../../components/empty-state.tsx';
-import { StatusBadge } from '../../../components/mark.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Hint, ItemTitle } from '../../../components/text.tsx';
+import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
+import { Hint, ItemTitle, StatusBadge } from '../../../components/text.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
-import { CLOUD_KEY } from './use-cloud.ts';
+import { CLOUD_KEY } from './cloud-step.tsx';
 
 export function CloudPage() {
   const { t } = useTranslation();

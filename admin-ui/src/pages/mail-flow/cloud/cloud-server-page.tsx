@@ -1,26 +1,24 @@
 /** Connects one mail server in a cloud with the gateway, step by step, each with a test. All mail takes the new way only at the end. */
-import { Stack } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { getRouteApi, Navigate } from '@tanstack/react-router';
+import { getRouteApi, Navigate, useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { TextLink } from '../../../components/links.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { BounceStep } from './bounce-step.tsx';
-import { CertificateStep } from './certificate-step.tsx';
+import { Card, PageHeader } from '../../../components/surface.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
-import { DisconnectCard } from './end-card.tsx';
-import { ExchangeStep } from './exchange-step.tsx';
+import { CLOUD_KEY, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
+import { CertificateStep, ExchangeStep } from './exchange-step.tsx';
 import { GoogleStep } from './google-step.tsx';
-import { MailInStep, MailOutStep } from './mail-test-step.tsx';
-import { ReturnStep } from './return-step.tsx';
-import { StartStep } from './start-step.tsx';
-import { CLOUD_KEY } from './use-cloud.ts';
+import { BounceStep, MailInStep, MailOutStep } from './mail-test-step.tsx';
+import { ReturnStep, StartStep } from './return-step.tsx';
 import { SecretsCard } from './words-card.tsx';
 
 const route = getRouteApi('/mail-flow/cloud/$name');
@@ -84,5 +82,38 @@ function Steps({ server }: { server: CloudServerRow }) {
         );
       }}
     </QueryResult>
+  );
+}
+
+/** Takes everything away again: first in the cloud, then here. */
+function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, 'number'>) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const navigate = useNavigate();
+  const [removing, setRemoving] = useState(false);
+  const isExchange = settings.kind === 'exchange-online';
+  const file = `.\\sealgate-${name}-undo.ps1`;
+  if (!can('cloud.remove')) return null;
+  return (
+    <Card title={t('cloud.end.title')} align="flex-start">
+      <BodyText>{t(`cloud.end.${settings.kind}`)}</BodyText>
+      {isExchange && <Commands lines={[file, `${file} -Finish`]} />}
+      <Group gap="sm">
+        {isExchange && <ScriptButton name={name} what="undo" disabled={guide.certificateName === null} />}
+        <Button color="red.9" onClick={() => setRemoving(true)}>
+          {t('cloud.end.remove')}
+        </Button>
+      </Group>
+      <ReasonDialog
+        opened={removing}
+        title={t('cloud.end.remove')}
+        explanation={t('cloud.end.removeText')}
+        dangerous
+        onClose={() => setRemoving(false)}
+        onConfirm={(reason) => api.cloud.remove.mutate({ name, reason })}
+        invalidates={[CLOUD_KEY]}
+        onDone={() => void navigate({ to: '/mail-flow/cloud' })}
+      />
+    </Card>
   );
 }

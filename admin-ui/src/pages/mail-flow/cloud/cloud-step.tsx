@@ -1,10 +1,20 @@
-/** A step of the guide: its number, what it is for, whether it is done, and what to do. */
+/** The parts that all steps of the cloud setup guide share. */
+
+import { Button } from '@mantine/core';
+import { IconDownload } from '@tabler/icons-react';
+import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
 import type { CloudGuide, CloudServerRow } from '../../../api/types.ts';
-import { StatusBadge } from '../../../components/mark.tsx';
+import { runs } from '../../../components/buttons.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { saveFile } from '../../../components/save-file.ts';
 import { Card } from '../../../components/surface.tsx';
-import { LongText } from '../../../components/text.tsx';
+import { LongText, StatusBadge } from '../../../components/text.tsx';
+
+/** Query key of the cloud mail servers. */
+export const CLOUD_KEY = ['cloud'];
 
 /** What every step is given. */
 export interface StepProps {
@@ -22,6 +32,7 @@ interface CloudStepProps {
   readonly children?: ReactNode;
 }
 
+/** A step of the guide: its number, what it is for, whether it is done, and what to do. */
 export function CloudStep({ number, title, text, done, children }: CloudStepProps) {
   const { t } = useTranslation();
   const mark = done !== null && (
@@ -33,4 +44,40 @@ export function CloudStep({ number, title, text, done, children }: CloudStepProp
       {children}
     </Card>
   );
+}
+
+interface ScriptButtonProps {
+  readonly name: string;
+  readonly what: 'connect' | 'undo';
+  readonly disabled?: boolean;
+}
+
+/** Downloads a script for Exchange Online. */
+export function ScriptButton({ name, what, disabled = false }: ScriptButtonProps) {
+  const { t } = useTranslation();
+  const download = useMutation({
+    async mutationFn() {
+      const { fileName, text } = await api.cloudGuide.script.mutate({ name, what });
+      // It is ASCII.
+      saveFile({ fileName, mediaType: 'text/plain', base64: btoa(text) });
+    },
+  });
+  return (
+    <>
+      <Button
+        variant={what === 'undo' ? 'default' : 'filled'}
+        leftSection={<IconDownload size={16} aria-hidden />}
+        disabled={disabled}
+        {...runs(download)}
+      >
+        {t(`cloud.script.${what}`)}
+      </Button>
+      <ErrorNotice error={download.error} />
+    </>
+  );
+}
+
+/** What to type in PowerShell. */
+export function Commands({ lines }: { lines: readonly string[] }) {
+  return <pre className="sg-source sg-mail-source">{lines.join('\n')}</pre>;
 }

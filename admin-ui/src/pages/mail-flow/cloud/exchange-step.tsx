@@ -1,12 +1,16 @@
-/** Sets up Exchange Online by a script; with a text for Microsoft Support, who may have to enable a connector. */
-import { Accordion, Stack } from '@mantine/core';
+/** The setup steps for Exchange Online: its certificate and its script. */
+import { Accordion, Button, FileButton, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { CopyTextButton } from '../../../components/copy-text-button.tsx';
-import { BodyText } from '../../../components/text.tsx';
-import { CloudStep, type StepProps } from './cloud-step.tsx';
-import { Commands, ScriptButton } from './script-button.tsx';
+import { CopyTextButton } from '../../../components/buttons.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { BodyText, LongText } from '../../../components/text.tsx';
+import { formatDate } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { CLOUD_KEY, CloudStep, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
 
+/** Sets up Exchange Online by a script; with a text for Microsoft Support, who may have to enable a connector. */
 export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -46,6 +50,45 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
           </Accordion.Item>
         </Accordion>
       )}
+    </CloudStep>
+  );
+}
+
+/** The certificate by which Exchange Online knows the gateway as this customer's. */
+export function CertificateStep({ number, server: { name, certificate } }: StepProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const set = useAction(
+    async (file: File) => api.cloud.setCertificate.mutate({ name, pem: await file.text() }),
+    { invalidates: [CLOUD_KEY] },
+  );
+  return (
+    <CloudStep
+      number={number}
+      title={t('cloud.certificate.title')}
+      text={t('cloud.certificate.text')}
+      done={certificate !== null}
+    >
+      {certificate && (
+        <LongText>
+          {t('cloud.certificate.is', {
+            names: certificate.names.join(', '),
+            day: formatDate(certificate.notAfterMs),
+          })}
+        </LongText>
+      )}
+      {can('cloud.setCertificate') && (
+        <Group gap="sm">
+          <FileButton accept=".pem,.crt,.txt" onChange={(file) => file && set.mutate(file)}>
+            {(props) => (
+              <Button {...props} variant={certificate ? 'default' : 'filled'} loading={set.isPending}>
+                {t(certificate ? 'cloud.certificate.replace' : 'cloud.certificate.choose')}
+              </Button>
+            )}
+          </FileButton>
+        </Group>
+      )}
+      <ErrorNotice error={set.error} />
     </CloudStep>
   );
 }

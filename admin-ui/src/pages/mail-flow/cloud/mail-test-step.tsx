@@ -1,5 +1,5 @@
-/** Tries the way of mail with a real one: the operator sends it, and reads here what became of it. */
-import { Code, Text, TextInput } from '@mantine/core';
+/** The setup steps that test mail flow, with a real message and with a bounce. */
+import { Code, Group, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -13,8 +13,7 @@ import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { CloudStep, type StepProps } from './cloud-step.tsx';
-import { CLOUD_KEY } from './use-cloud.ts';
+import { CLOUD_KEY, CloudStep, type StepProps } from './cloud-step.tsx';
 
 type TestMail = 'out' | 'in';
 
@@ -38,6 +37,7 @@ const IS_OPEN: ReadonlySet<string> = new Set(['nothing', 'on-its-way', 'waits'])
 export const MailOutStep = (props: StepProps) => <MailTestStep {...props} test="out" />;
 export const MailInStep = (props: StepProps) => <MailTestStep {...props} test="in" />;
 
+/** Tries the way of mail with a real one: the operator sends it, and reads here what became of it. */
 function MailTestStep({ number, server, guide, test }: StepProps & { test: TestMail }) {
   const { t } = useTranslation();
   const form = useForm({ address: '' });
@@ -122,5 +122,65 @@ function FindingNotice({ finding, test }: { finding: TestFinding; test: TestMail
         </TextLink>
       )}
     </Notice>
+  );
+}
+
+type BounceTest = 'bounce-in' | 'bounce-out';
+
+/** Reports of mail systems have no sender, so that they pass the way back only by who the gateway is: tried before all other mail. */
+export function BounceStep({ number, server: { name, settings, passed, certificate } }: StepProps) {
+  const { t } = useTranslation();
+  const isOutNeeded = settings.wayOut === 'tenant';
+  const tests: readonly BounceTest[] = isOutNeeded ? ['bounce-in', 'bounce-out'] : ['bounce-in'];
+  const isReady = settings.kind === 'google-workspace' || certificate !== null;
+  return (
+    <CloudStep
+      number={number}
+      title={t('cloud.bounce.title')}
+      text={t('cloud.bounce.text')}
+      done={tests.every((test) => passed[test] !== undefined)}
+    >
+      {tests.map((test) => (
+        <Bounce key={test} name={name} test={test} isReady={isReady} />
+      ))}
+    </CloudStep>
+  );
+}
+
+function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isReady: boolean }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const form = useForm({ address: '' });
+  const send = useAction(
+    () => api.cloud.sendBounce.mutate({ name, test, address: form.values.address.trim() }),
+    {
+      invalidates: [CLOUD_KEY],
+    },
+  );
+  if (!can('cloud.sendBounce')) return null;
+  const taken = send.data?.taken ? 'taken' : 'refused';
+  return (
+    <form onSubmit={form.onSubmit(() => send.mutate())} style={{ width: '100%' }}>
+      <Group align="flex-end" gap="sm">
+        <TextInput
+          label={t(`cloud.bounce.${test}`)}
+          type="email"
+          required
+          flex="1 1 220px"
+          maw={420}
+          {...form.field('address')}
+        />
+        <SecondaryButton type="submit" loading={send.isPending} disabled={!isReady}>
+          {t('cloud.bounce.send')}
+        </SecondaryButton>
+      </Group>
+      <ErrorNotice error={send.error} />
+      {send.data && (
+        <Notice tone={send.data.taken ? 'good' : 'bad'} title={t(`cloud.bounce.${taken}`)}>
+          {send.data.hint && `${t(`cloud.hint.${send.data.hint}`)} `}
+          {send.data.host}: {send.data.answer}
+        </Notice>
+      )}
+    </form>
   );
 }

@@ -1,4 +1,4 @@
-/** From now on the gateway gives mail back to the cloud; refused until the tests before have passed. */
+/** The last setup steps, which switch mail flow over to the gateway. */
 import { Button } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -6,9 +6,10 @@ import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { CloudStep, type StepProps } from './cloud-step.tsx';
-import { CLOUD_KEY } from './use-cloud.ts';
+import { BodyText, LongText } from '../../../components/text.tsx';
+import { CLOUD_KEY, CloudStep, Commands, type StepProps } from './cloud-step.tsx';
 
+/** From now on the gateway gives mail back to the cloud; refused until the tests before have passed. */
 export function ReturnStep({ number, server: { name, returns, whyNoReturn } }: StepProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -35,6 +36,30 @@ export function ReturnStep({ number, server: { name, returns, whyNoReturn } }: S
         onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !returns, reason })}
         invalidates={[CLOUD_KEY]}
       />
+    </CloudStep>
+  );
+}
+
+/** All mail takes the new way: what to do in the cloud, and in DNS. */
+export function StartStep({ number, server: { name, settings, returns }, guide }: StepProps) {
+  const { t } = useTranslation();
+  const isExchange = settings.kind === 'exchange-online';
+  return (
+    <CloudStep number={number} title={t('cloud.start.title')} text={t('cloud.start.text')} done={null}>
+      {!returns && <Notice tone="warn">{t('cloud.start.wait')}</Notice>}
+      {isExchange ? (
+        <>
+          <Commands lines={[`.\\sealgate-${name}-connect.ps1 -SwitchOn`]} />
+          <BodyText>{t('cloud.start.exchange')}</BodyText>
+        </>
+      ) : (
+        <BodyText>{t('cloud.start.google', { word: guide.testWord })}</BodyText>
+      )}
+      {settings.setup.mx === 'gateway' && (
+        <LongText>
+          {t('cloud.start.mx', { host: guide.gatewayHost, domains: settings.domains.join(', ') })}
+        </LongText>
+      )}
     </CloudStep>
   );
 }

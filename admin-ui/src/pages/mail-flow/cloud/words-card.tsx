@@ -12,7 +12,7 @@ import { ErrorNotice } from '../../../components/notice.tsx';
 import { RevealedSecret } from '../../../components/shown-password.tsx';
 import { Card } from '../../../components/surface.tsx';
 import { BodyText } from '../../../components/text.tsx';
-import { CLOUD_KEY } from './use-cloud.ts';
+import { CLOUD_KEY } from './cloud-step.tsx';
 
 type SecretUse = CloudServerRow['oldWords'][number];
 

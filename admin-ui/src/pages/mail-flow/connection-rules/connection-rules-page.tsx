@@ -2,11 +2,13 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
+import { RowList } from '../../../components/row-list.tsx';
+import { PageHeader, Surface } from '../../../components/surface.tsx';
+import { BodyText, Hint, LongText } from '../../../components/text.tsx';
+import { RelativeTime } from '../../../components/time.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { LimitsCard } from './limits-card.tsx';
-import { RejectionsCard } from './rejections-card.tsx';
 import { RulesCard } from './rules-card.tsx';
 import { TestCard } from './test-card.tsx';
 
@@ -28,5 +30,43 @@ export function ConnectionRulesPage() {
       </QueryResult>
       <RejectionsCard />
     </>
+  );
+}
+
+/** What this gateway refused last, with the rule that did it. */
+function RejectionsCard() {
+  const { t } = useTranslation();
+  const query = useQuery({ queryKey: ['door', 'refused'], queryFn: () => api.door.refused.query() });
+  return (
+    <QueryResult query={query}>
+      {(rows) => (
+        <Surface title={t('door.refused')} flush>
+          {rows.length === 0 && <BodyText p="md">{t('door.nothingRefused')}</BodyText>}
+          <RowList
+            name={t('door.refused')}
+            rows={rows}
+            cut={t('door.onlyLast')}
+            columns={[
+              { label: t('list.time'), value: (row) => row.atMs, isTime: true },
+              { label: t('list.address'), value: (row) => row.peer },
+              { label: t('list.sender'), value: (row) => row.sender },
+              { label: t('list.recipient'), value: (row) => row.recipient },
+              { label: t('list.answer'), value: (row) => row.reply },
+              { label: t('list.rule'), value: (row) => row.rule, filter: true },
+            ]}
+            line={(row) => (
+              <div key={Object.values(row).join(' ')} className="sg-row">
+                <LongText>{row.reply}</LongText>
+                <Hint long>
+                  <RelativeTime atMs={row.atMs} /> ·{' '}
+                  {[row.peer, row.listener, row.sender, row.recipient].filter(Boolean).join(' · ')}
+                  {row.rule !== null && ` · ${t('door.byRule', { rule: row.rule })}`}
+                </Hint>
+              </div>
+            )}
+          />
+        </Surface>
+      )}
+    </QueryResult>
   );
 }

@@ -1,16 +1,19 @@
 /** The connection rules in their order. */
-import { Group } from '@mantine/core';
+import { Checkbox, Group, Textarea } from '@mantine/core';
 import { IconDoor } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { ConnectionRulesState } from '../../../api/types.ts';
+import { api } from '../../../api/client.ts';
+import type { ConnectionRule, ConnectionRulesState, RulesCheck } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
-import { EmptyState } from '../../../components/empty-state.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { ActionButton, RowButton } from '../../../components/buttons.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { EmptyState, Surface } from '../../../components/surface.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { describeEffects, describeMatch } from './rule-text.ts';
-import { RulesDialog } from './rules-dialog.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { useForm } from '../../../components/use-form.ts';
 
 interface CardProps {
   readonly state: ConnectionRulesState;
@@ -45,4 +48,123 @@ export function RulesCard({ state }: CardProps) {
       {editing && <RulesDialog state={state} onClose={() => setEditing(false)} />}
     </Surface>
   );
+}
+
+interface DialogProps {
+  readonly state: ConnectionRulesState;
+  onClose(): void;
+}
+
+const EXAMPLE = `- name: Scanner in the hall
+  peers: 192.0.2.17
+  senders: { allowed: scanner@example.org }
+- name: Blocked network
+  peers: [203.0.113.0/24]
+  connect: refuse
+`;
+
+/** The connection rules as text: checked first, with the mails of the last days that they would have refused; then set. */
+function RulesDialog({ state, onClose }: DialogProps) {
+  const { t } = useTranslation();
+  const [source, setSource] = useState(state.source);
+  const form = useForm({ anyway: false });
+  const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' }));
+  const found = check.data;
+  const isGood =
+    found !== undefined && found.problems.length === 0 && (found.missed.length === 0 || form.values.anyway);
+  return (
+    <ReasonDialog
+      title={t('door.editTitle')}
+      explanation={t('door.editText')}
+      action={t('door.save')}
+      blocked={!isGood}
+      onClose={onClose}
+      onConfirm={(reason) =>
+        api.door.setRules.mutate({ source, version: state.version, anyway: true, reason })
+      }
+      invalidates={[['door']]}
+    >
+      <Textarea
+        label={t('door.source')}
+        placeholder={EXAMPLE}
+        value={source}
+        onChange={(event) => {
+          setSource(event.currentTarget.value);
+          form.setValues({ anyway: false });
+          check.reset(); // It was about another text.
+        }}
+        autosize
+        minRows={8}
+        maxRows={20}
+        spellCheck={false}
+        styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
+      />
+      <ActionButton action={check}>{t('door.checkNow')}</ActionButton>
+      {found && <Found found={found} />}
+      {found && found.missed.length > 0 && <Checkbox label={t('door.anyway')} {...form.checkbox('anyway')} />}
+    </ReasonDialog>
+  );
+}
+
+function Found({ found: { problems, missed } }: { found: RulesCheck }) {
+  const { t } = useTranslation();
+  if (problems.length > 0)
+    return (
+      <Notice tone="bad" title={t('door.wrong')}>
+        {problems.map(({ line, message }) => (
+          <div key={`${line} ${message}`}>
+            {line === null ? message : t('door.inLine', { line, message })}
+          </div>
+        ))}
+      </Notice>
+    );
+  if (missed.length === 0) return <Notice tone="good">{t('door.good')}</Notice>;
+  return (
+    <Notice tone="warn" title={t('door.missed')}>
+      {missed.map(({ peer, listener, rule, refusal, mails }) => (
+        <div key={`${peer} ${listener} ${refusal}`}>
+          {t('door.missedLine', { count: mails, peer, listener, rule, refusal })}
+        </div>
+      ))}
+    </Notice>
+  );
+}
+
+const listed = (items: readonly (string | number)[]): string => items.join(', ');
+
+/** A connection rule in words: whom it is about, and what it says. */
+function describeMatch(rule: ConnectionRule, t: TFunction): string {
+  const parts = [
+    rule.peers && t('door.whom.peers', { list: listed(rule.peers) }),
+    rule.listeners && t('door.whom.listeners', { list: listed(rule.listeners) }),
+    rule.localAddresses && t('door.whom.localAddresses', { list: listed(rule.localAddresses) }),
+    rule.localPorts && t('door.whom.localPorts', { list: listed(rule.localPorts) }),
+  ].filter((part) => part !== undefined);
+  return parts.length === 0 ? t('door.whom.all') : parts.join(' · ');
+}
+
+function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
+  const { senders = {}, recipients = {}, received = {}, dns = {}, perMinute = {} } = rule;
+  const lists = [
+    ['sendersAllowed', senders.allowed],
+    ['sendersRefused', senders.refused],
+    ['recipientsAllowed', recipients.allowed],
+    ['recipientsRefused', recipients.refused],
+    ['hopsForbidden', received.forbidden],
+    ['without', rule.without],
+  ] as const;
+  const words = [
+    rule.connect && t(`door.says.${rule.connect}`),
+    rule.tls && t('door.says.tls'),
+    ...lists.map(([name, list]) => list && t(`door.says.${name}`, { list: listed(list) })),
+    received.most !== undefined && t('door.says.hops', { count: received.most }),
+    ...Object.entries(dns).map(
+      ([check, then]) => `${t(`door.check.${check as keyof typeof dns}`)}: ${t(`door.then.${then}`)}`,
+    ),
+    ...Object.entries(perMinute).map(([what, count]) =>
+      t(`door.perMinute.${what as keyof typeof perMinute}`, { count }),
+    ),
+    rule.xclient && t(`door.xclient.${rule.xclient}`),
+  ].filter((part) => typeof part === 'string');
+  return words.length === 0 ? [t('door.says.nothing')] : words;
 }

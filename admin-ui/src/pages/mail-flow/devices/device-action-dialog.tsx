@@ -1,5 +1,6 @@
 /** What is done about one device: a new password, which is shown once, a certificate, on and off, and its end. */
 import { Button, Group, NativeSelect, NumberInput, Stack, Textarea, TextInput } from '@mantine/core';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -10,7 +11,6 @@ import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
 import { RevealedSecret } from '../../../components/shown-password.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { describeCertificate } from './certificate-text.ts';
 
 export type DeviceAction =
   | 'password'
@@ -124,3 +124,9 @@ export function DeviceActionDialog({ act, device, onClose }: ActProps) {
     </ReasonDialog>
   );
 }
+
+/** A certificate that proves a device, in words. */
+export const describeCertificate = (one: DeviceRow['certificates'][number], t: TFunction): string =>
+  one.by === 'name'
+    ? t('devices.proof.name', { name: one.name })
+    : t('devices.proof.certificate', { id: one.sha256.slice(0, 16) });

@@ -1,5 +1,6 @@
 /** Devices and relays: who brings mail from inside, what proves it, and who was turned away. */
 
+import { Group } from '@mantine/core';
 import { IconPrinter } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -7,19 +8,16 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow, DevicesState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { AddButton } from '../../../components/buttons.tsx';
-import { EmptyState } from '../../../components/empty-state.tsx';
+import { AddButton, RowButton } from '../../../components/buttons.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { Caption, Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { RelativeTime } from '../../../components/time.tsx';
+import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
+import { Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { formatDate, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
-import { type DeviceAction, DeviceActionDialog } from './device-action-dialog.tsx';
+import { type DeviceAction, DeviceActionDialog, describeCertificate } from './device-action-dialog.tsx';
 import { DeviceDialog } from './device-dialog.tsx';
-import { DeviceItem } from './device-row.tsx';
 
 export function DevicesPage() {
   const { t } = useTranslation();
@@ -113,5 +111,75 @@ function Refused({ refused }: Pick<DevicesState, 'refused'>) {
         )}
       />
     </Surface>
+  );
+}
+
+interface LineProps {
+  readonly device: DeviceRow;
+  onEdit(): void;
+  onAction(act: DeviceAction): void;
+}
+
+/** One device: as whom it writes, what proves it, and what can be done about it. */
+function DeviceItem({ device, onEdit, onAction }: LineProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { name, settings, isOn, passwords, certificates, last } = device;
+  const proofs = [
+    ...passwords.map(({ untilMs }) =>
+      untilMs === null
+        ? t('devices.proof.password')
+        : t('devices.proof.oldPassword', { until: formatDateTime(untilMs) }),
+    ),
+    ...certificates.map((one) => describeCertificate(one, t)),
+    ...(settings.byAddress ? [t('devices.proof.address', { peers: settings.peers.join(', ') })] : []),
+  ];
+  const limits = [
+    ...(settings.peers.length > 0 && !settings.byAddress
+      ? [t('devices.from', { peers: settings.peers.join(', ') })]
+      : []),
+    ...(settings.mailsPerHour === null ? [] : [t('devices.perHour', { count: settings.mailsPerHour })]),
+    ...(settings.endsAtMs === null ? [] : [t('devices.ends', { day: formatDate(settings.endsAtMs) })]),
+    ...(settings.note === '' ? [] : [settings.note]),
+  ];
+  const acts: DeviceAction[] = [
+    'password',
+    'certificate',
+    'trust',
+    ...(passwords.length + certificates.length > 0 ? (['distrust'] as const) : []),
+    isOn ? 'disable' : 'enable',
+    'remove',
+  ];
+  return (
+    <div className="sg-row">
+      <Group gap="sm">
+        <RowTitle long>{name}</RowTitle>
+        <StatusBadge tone={!isOn ? 'calm' : proofs.length > 0 ? 'good' : 'warn'}>
+          {t(!isOn ? 'devices.off' : proofs.length > 0 ? 'devices.on' : 'devices.noProof')}
+        </StatusBadge>
+      </Group>
+      <LongText>
+        {t('devices.writesAs', {
+          senders: settings.senders.map((one) => (one === '*' ? t('devices.anybody') : one)).join(', '),
+        })}
+      </LongText>
+      {proofs.length > 0 && <LongText>{t('devices.provenBy', { proofs: proofs.join(', ') })}</LongText>}
+      {limits.length > 0 && <Caption long>{limits.join(' · ')}</Caption>}
+      {last && (
+        <Caption>
+          {t('devices.last', { peer: last.peer })} <RelativeTime atMs={last.atMs} />
+        </Caption>
+      )}
+      {can('devices.change') && (
+        <Group gap="xs" mt="sm">
+          <RowButton onClick={onEdit}>{t('devices.edit')}</RowButton>
+          {acts.map((act) => (
+            <RowButton key={act} onClick={() => onAction(act)}>
+              {t(`devices.act.${act}.action`)}
+            </RowButton>
+          ))}
+        </Group>
+      )}
+    </div>
   );
 }

@@ -1,12 +1,15 @@
 /** The DKIM keys of one mail domain: which of them sign, and the DNS records that others check them by. */
-import { Group } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton, SubtleButton } from '../../../components/buttons.tsx';
+import { CopyTextButton, RowButton, runs, SubtleButton } from '../../../components/buttons.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { BodyText } from '../../../components/text.tsx';
-import { DkimKeysItem, type DkimStep } from './dkim-keys-row.tsx';
+import { BodyText, Hint, MonoText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
+import { formatDate } from '../../../components/time.tsx';
+import { useAction } from '../../../components/use-action.ts';
 
 interface CardProps {
   readonly row: DkimState['domains'][number];
@@ -43,5 +46,81 @@ export function DkimDomainCard({ row: { domain, keys }, onStep }: CardProps) {
         </Group>
       )}
     </Surface>
+  );
+}
+
+type Keys = DkimState['domains'][number]['keys'][number];
+
+const TONES: Readonly<Record<Keys['status'], Tone>> = {
+  new: 'warn',
+  signing: 'good',
+  former: 'calm',
+  revoked: 'none',
+};
+
+export interface DkimStep {
+  readonly does: 'make' | 'use' | 'useUnchecked' | 'stop' | 'revoke';
+  readonly domain: string;
+  readonly name?: string;
+}
+
+interface LineProps {
+  readonly keys: Keys;
+  readonly domain: string;
+  onStep(step: DkimStep): void;
+}
+
+/** A pair of DKIM keys: what it does, its records for DNS, and whether they are there. */
+function DkimKeysItem({ keys, domain, onStep }: LineProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { name, status, records, recordsUntilMs } = keys;
+  const dnsCheck = useAction(() => api.dkim.look.mutate({ domain, name }));
+  const found = (record: string) => dnsCheck.data?.find((one) => one.name === record)?.found;
+  const isMissing = dnsCheck.data?.some((one) => one.found !== 'ours') ?? false;
+  const step = (does: DkimStep['does']) => () => onStep({ does, domain, name });
+  return (
+    <div className="sg-row">
+      <Group gap="sm">
+        <RowTitle>{name}</RowTitle>
+        <StatusBadge tone={TONES[status]}>{t(`dkim.status.${status}`)}</StatusBadge>
+      </Group>
+      <Hint>
+        {recordsUntilMs === null
+          ? t(`dkim.records.${status}`)
+          : t('dkim.records.former', { day: formatDate(recordsUntilMs) })}
+      </Hint>
+      <Stack gap="sm" mt="sm">
+        {records.map((record) => (
+          <div key={record.name}>
+            <MonoText fw={600}>{record.name} TXT</MonoText>
+            <MonoText>{record.text}</MonoText>
+            <Group gap="sm" mt={4}>
+              <CopyTextButton text={record.text} />
+              {found(record.name) && (
+                <StatusBadge tone={found(record.name) === 'ours' ? 'good' : 'bad'}>
+                  {t(`dkim.found.${found(record.name)}`)}
+                </StatusBadge>
+              )}
+            </Group>
+          </div>
+        ))}
+      </Stack>
+      <Group gap="xs" mt="sm">
+        {status !== 'revoked' && <RowButton {...runs(dnsCheck)}>{t('dkim.look')}</RowButton>}
+        {can('dkim.use') && (status === 'new' || status === 'former') && (
+          <Button size="compact-sm" variant={status === 'new' ? 'filled' : 'default'} onClick={step('use')}>
+            {t('dkim.use.action')}
+          </Button>
+        )}
+        {can('dkim.use') && isMissing && status === 'new' && (
+          <SubtleButton onClick={step('useUnchecked')}>{t('dkim.useUnchecked.action')}</SubtleButton>
+        )}
+        {can('dkim.revoke') && status !== 'revoked' && (
+          <SubtleButton onClick={step('revoke')}>{t('dkim.revoke.action')}</SubtleButton>
+        )}
+      </Group>
+      <ErrorNotice error={dnsCheck.error} />
+    </div>
   );
 }

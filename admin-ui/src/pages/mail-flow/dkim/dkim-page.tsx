@@ -4,15 +4,12 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { EmptyState } from '../../../components/empty-state.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
-import { DkimDomainCard } from './dkim-domain-card.tsx';
-import type { DkimStep } from './dkim-keys-row.tsx';
+import { DkimDomainCard, type DkimStep } from './dkim-domain-card.tsx';
 import { MailChecksCard } from './mail-checks-card.tsx';
 
 export function DkimPage() {

@@ -4,29 +4,30 @@ import { Group, Select, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconMailCheck } from '@tabler/icons-react';
 import { Link, useSearch } from '@tanstack/react-router';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { QueuedList, QueuedRow } from '../../../api/types.ts';
-import { EmptyState } from '../../../components/empty-state.tsx';
+import { useCan } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { FromTo } from '../../../components/from-to.tsx';
 import type { Column } from '../../../components/list-view.ts';
 import { Notice } from '../../../components/notice.tsx';
-import { SortSelect } from '../../../components/order-choice.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
+import { BounceTextField, SearchField, SortSelect } from '../../../components/number-field.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { SearchField } from '../../../components/search-field.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { RelativeTime } from '../../../components/time.tsx';
-import { messageColumns } from '../../messages/message-columns.ts';
+import { toast } from '../../../components/toast.tsx';
+import { useForm } from '../../../components/use-form.ts';
+import { messageColumns } from '../../messages/message-row.tsx';
 import { QueuedActions } from '../../messages/queued-actions.tsx';
 import { GapNotices, useWaitingPages, type WaitingPages, WaitingRows } from '../../messages/waiting-list.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
-import { DomainActions } from './domain-actions.tsx';
 import { RouteCard } from './route-card.tsx';
 import '../../messages/messages.css';
-import { Caption, RowTitle } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
 
 const DEBOUNCE_MS = 250;
 const NO_FILTERS = { search: '', domain: '', state: '', order: '' };
@@ -158,5 +159,57 @@ function MessageItem({ row }: { row: QueuedRow }) {
       {link('sg-row-link')}
       <QueuedActions queueId={row.queueId} last={row.nextAttemptMs === null ? 'stopped' : 'deferred'} />
     </div>
+  );
+}
+
+const ACTS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
+type Act = (typeof ACTS)[number];
+
+/** What an operator can do with all mail that waits for a domain, on all gateways. */
+function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boolean }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [act, setAct] = useState<Act | null>(null);
+  const form = useForm({ text: '' });
+  if (!can('queue.applyToDomain')) return null;
+  const shown = act ?? 'retry';
+  const perform = async (reason: string): Promise<void> => {
+    const result = await api.queue.applyToDomain.mutate({
+      act: shown,
+      domain,
+      reason,
+      text: form.values.text,
+    });
+    const { done = 0, ...others } = result.messages;
+    const found = [
+      ...Object.entries(others).map(([outcome, count]) => t(`queue.outcome.${outcome}`, { count })),
+      ...(['silent', 'unconfirmed'] as const).flatMap((gap) =>
+        result[gap].length > 0 ? [t(`queue.outcome.${gap}`, { names: result[gap].join(', ') })] : [],
+      ),
+    ];
+    if (done > 0) toast(t(`queue.act.${shown}.done`, { domain, count: done }));
+    if (found.length > 0) toast(found.join(' '), 'warn');
+    else if (done === 0) toast(t('queue.outcome.none'), 'warn');
+  };
+  return (
+    <Group gap="xs" mt="xs">
+      {ACTS.filter((one) => one !== 'resume' || hasStopped).map((one) => (
+        <RowButton key={one} onClick={() => setAct(one)}>
+          {t(`queue.act.${one}.action`)}
+        </RowButton>
+      ))}
+      <ReasonDialog
+        opened={act !== null}
+        title={t(`queue.act.${shown}.title`, { domain })}
+        explanation={t(`queue.act.${shown}.text`)}
+        action={t(`queue.act.${shown}.action`)}
+        dangerous={shown === 'remove' || shown === 'giveBack'}
+        onClose={() => setAct(null)}
+        onConfirm={perform}
+        invalidates={[['queue']]}
+      >
+        {shown === 'giveBack' && <BounceTextField {...form.field('text')} />}
+      </ReasonDialog>
+    </Group>
   );
 }

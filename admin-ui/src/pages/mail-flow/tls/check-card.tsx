@@ -5,10 +5,17 @@ import { api } from '../../../api/client.ts';
 import type { HostTls, TlsCheck } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
-import { StatusBadge, type Tone } from '../../../components/mark.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { Card } from '../../../components/surface.tsx';
-import { BodyText, Caption, Hint, ItemTitle, LongText } from '../../../components/text.tsx';
+import {
+  BodyText,
+  Caption,
+  Hint,
+  ItemTitle,
+  LongText,
+  StatusBadge,
+  type Tone,
+} from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 

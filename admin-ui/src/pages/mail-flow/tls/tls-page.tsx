@@ -5,18 +5,13 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TlsResults } from '../../../api/types.ts';
-import { EmptyState } from '../../../components/empty-state.tsx';
-import { StatusBadge } from '../../../components/mark.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
-import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
+import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
+import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { formatNumber } from '../../../components/time.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { CheckCard } from './check-card.tsx';
-import { Faults } from './faults.tsx';
-import { ReportedCard } from './reported-card.tsx';
 
 const DAYS = 7;
 
@@ -82,4 +77,64 @@ function DomainRow({ row }: { row: TlsResults }) {
       <Faults faults={faults} />
     </div>
   );
+}
+
+const REPORTED_DAYS = 30;
+
+/** What other mail systems report on TLS with our own servers. */
+function ReportedCard() {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['tlsOut', 'reported'],
+    queryFn: () => api.tlsOut.reported.query({ days: REPORTED_DAYS }),
+  });
+  return (
+    <Surface title={t('tlsOut.reported')} flush>
+      <QueryResult query={query}>
+        {(ways) => (
+          <>
+            <BodyText px="md" pb="md">
+              {ways.length === 0
+                ? t('tlsOut.reportedNone')
+                : t('tlsOut.reportedDays', { count: REPORTED_DAYS })}
+            </BodyText>
+            <RowList
+              name={t('tlsOut.reported')}
+              rows={ways}
+              columns={[
+                { label: t('list.domain'), value: (row) => row.domain },
+                { label: t('list.succeeded'), value: (row) => row.succeeded },
+                { label: t('list.failed'), value: (row) => row.failed },
+                { label: t('list.who'), value: (row) => row.by.join(' ') },
+              ]}
+              line={({ domain, succeeded, failed, faults, by, isUnproven }) => (
+                <div key={domain} className="sg-row">
+                  <RowTitle long>{domain}</RowTitle>
+                  <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>
+                    {t('tlsOut.counts', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
+                  </StatusBadge>
+                  <Faults faults={faults} />
+                  <Caption long>
+                    {t('tlsOut.reportedBy', { names: by.join(', ') })} {isUnproven && t('tlsOut.unproven')}
+                  </Caption>
+                </div>
+              )}
+            />
+          </>
+        )}
+      </QueryResult>
+    </Surface>
+  );
+}
+
+/** What went wrong with TLS, in words, each with its server and how often. */
+function Faults({ faults }: Pick<TlsResults, 'faults'>) {
+  const { t } = useTranslation();
+  return faults.map(({ type, host, code, sessions }) => (
+    <LongText key={`${type} ${host} ${code}`}>
+      {t(`tlsOut.fault.${type}`, { defaultValue: type })}
+      {host !== '' && ` · ${host}`}
+      {` · ${formatNumber(sessions)}×`}
+    </LongText>
+  ));
 }

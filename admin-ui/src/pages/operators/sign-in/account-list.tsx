@@ -7,10 +7,9 @@ import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SubtleButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { StatusBadge } from '../../../components/mark.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import type { SignInState } from './sign-in-state.ts';
 

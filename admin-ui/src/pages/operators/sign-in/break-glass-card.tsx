@@ -8,11 +8,10 @@ import { useCan, useSession } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { StatusBadge } from '../../../components/mark.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { RevealedSecret } from '../../../components/shown-password.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { BodyText } from '../../../components/text.tsx';
+import { BodyText, StatusBadge } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import type { SignInState } from './sign-in-state.ts';
 

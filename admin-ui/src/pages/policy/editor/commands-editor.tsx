@@ -1,6 +1,7 @@
 /** Subject commands: the word that rules use, and what a sender writes for it. */
 import { Group, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '../../../api/types.ts';
 import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
@@ -8,8 +9,7 @@ import { InlineForm } from '../../../components/forms.tsx';
 import { Card } from '../../../components/surface.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { CommandWords } from './command-words.tsx';
-import { OwnCommands, useOwnCommands } from './own-commands.tsx';
+import { useConditionKinds } from './condition-kinds.ts';
 import { withOptional } from './small-fields.tsx';
 
 type Commands = RuleSet['commands'];
@@ -68,4 +68,63 @@ export function CommandsEditor({
       </InlineForm>
     </Card>
   );
+}
+
+interface CommandWordsProps {
+  readonly label: string;
+  readonly words: string | readonly string[];
+  onChange(words: string | string[]): void;
+}
+
+function wordsIn(text: string): string | string[] {
+  if (!text.includes(',')) return text;
+  const words = text.split(',').flatMap((word) => word.trim() || []);
+  return words.length > 1 ? words : (words[0] ?? '');
+}
+
+/** The text stays as it is typed: a comma at its end is the beginning of the next word. */
+function CommandWords({ label, words, onChange }: CommandWordsProps) {
+  const [text, setText] = useState(() => [words].flat().join(', '));
+  return (
+    <TextInput
+      aria-label={label}
+      value={text}
+      onChange={(event) => {
+        setText(event.currentTarget.value);
+        onChange(wordsIn(event.currentTarget.value));
+      }}
+    />
+  );
+}
+
+/** Subject commands that the gateway has by itself: what each does, and what senders write for it. */
+function useOwnCommands(): readonly string[] {
+  const { field } = useConditionKinds().command;
+  return field.type === 'command' ? field.own : [];
+}
+
+function OwnCommands({
+  commands,
+  onChange,
+}: {
+  readonly commands: Commands;
+  onChange(commands: Commands): void;
+}) {
+  const { t } = useTranslation();
+  return useOwnCommands().map((name) => (
+    <Group key={name} gap="sm">
+      <RowTitle w={140} truncate>
+        {name}
+      </RowTitle>
+      <CommandWords
+        label={t('commands.written', { name })}
+        words={commands[name] ?? name}
+        onChange={(written) => {
+          const { [name]: _, ...others } = commands;
+          onChange(written === name ? others : { ...commands, [name]: written });
+        }}
+      />
+      <Hint>{t(`commands.own.${name}`)}</Hint>
+    </Group>
+  ));
 }

@@ -1,14 +1,18 @@
 /** Editing a draft: as cards or as source, both the same book; saved as a whole. */
-import { Button, Group, SegmentedControl, Stack } from '@mantine/core';
+import { Anchor, Button, Group, List, SegmentedControl, Stack } from '@mantine/core';
+import { useMutation } from '@tanstack/react-query';
+import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { RuleSet } from '../../../api/types.ts';
+import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
+import type { RuleSet, SourceProblem } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { usePolicyScope } from './policy-scope.ts';
 import { RuleSetCards } from './rule-set-cards.tsx';
-import { SourceEditor } from './source-editor.tsx';
-import { useDraft } from './use-draft.ts';
 
 interface DraftEditorProps {
   readonly book: RuleSet;
@@ -56,5 +60,119 @@ export function DraftEditor({ book, version, onClose }: DraftEditorProps) {
         <SourceEditor source={draft.source} problems={draft.problems} onChange={draft.setSource} />
       )}
     </Stack>
+  );
+}
+
+type View = 'cards' | 'source';
+
+/** A draft under edit in two forms, cards and source, kept the same by the gateway's own reader. */
+function useDraft(start: RuleSet, version: number, onSaved: () => void) {
+  const whose = usePolicyScope();
+  const [view, setView] = useState<View>('cards');
+  const [book, setBook] = useState(start);
+  const [source, setSource] = useState('');
+  const [problems, setProblems] = useState<readonly SourceProblem[]>([]);
+
+  /** The book that the source says; null with its problems shown. */
+  const readSource = async (): Promise<RuleSet | null> => {
+    const answer = await api.policy.checkSource.mutate({ source });
+    setProblems([...answer.problems, ...answer.doubts]);
+    if (answer.book !== null) setBook(answer.book);
+    return answer.book;
+  };
+  /** The source that the book makes; its problems are shown. */
+  const writeSource = async (): Promise<boolean> => {
+    const answer = await api.policy.sourceOf.mutate({ book: { ...book } });
+    setSource(answer.source);
+    setProblems([...answer.problems, ...answer.doubts]);
+    return answer.problems.length === 0;
+  };
+  const show = useAction(async (wanted: View) => {
+    if (wanted === view) return;
+    if (wanted === 'source') await writeSource();
+    else if ((await readSource()) === null) return;
+    setView(wanted);
+  });
+  const save = useMutation({
+    mutationFn: async () => {
+      const toSave = view === 'source' ? await readSource() : (await writeSource()) ? book : null;
+      if (toSave === null) return false;
+      await api.policy.saveDraft.mutate({ ...whose, book: toSave, version });
+      return true;
+    },
+    onSuccess: async (saved) => {
+      if (!saved) return;
+      await invalidate(['policy']);
+      onSaved();
+    },
+  });
+  return {
+    view,
+    show,
+    book,
+    setBook,
+    source,
+    setSource,
+    problems,
+    save,
+    changed: view === 'source' || book !== start,
+  };
+}
+
+interface SourceEditorProps {
+  readonly source: string;
+  readonly problems: readonly SourceProblem[];
+  onChange(source: string): void;
+}
+
+/** The book as text, with the number of each line and what is wrong beside the line where it is. */
+function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
+  const { t } = useTranslation();
+  const area = useRef<HTMLTextAreaElement>(null);
+  const numbers = useRef<HTMLDivElement>(null);
+  const lines = source.split('\n');
+  const wrong = new Set(problems.map((problem) => problem.line));
+  const goTo = (line: number): void => {
+    const start = lines.slice(0, line - 1).join('\n').length + (line > 1 ? 1 : 0);
+    area.current?.focus();
+    area.current?.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
+  };
+  return (
+    <>
+      {problems.length > 0 && (
+        <List size="sm" spacing={4}>
+          {problems.map((problem) => (
+            <List.Item key={`${problem.line} ${problem.path} ${problem.message}`}>
+              <Anchor component="button" type="button" size="sm" onClick={() => goTo(problem.line)}>
+                {t('rules.lineNumber', { line: problem.line })}
+              </Anchor>
+              : {problem.path !== '' && <code>{problem.path}</code>} {problem.message}
+            </List.Item>
+          ))}
+        </List>
+      )}
+      <div className="sg-surface sg-source-editor">
+        <div ref={numbers} className="sg-line-numbers" aria-hidden>
+          {lines.map((_, index) => (
+            // biome-ignore lint/suspicious/noArrayIndexKey: a line is its number.
+            <div key={index} data-wrong={wrong.has(index + 1)}>
+              {index + 1}
+            </div>
+          ))}
+        </div>
+        <textarea
+          ref={area}
+          aria-label={t('rules.asSource')}
+          value={source}
+          onChange={(event) => onChange(event.currentTarget.value)}
+          onScroll={(event) => {
+            if (numbers.current) numbers.current.scrollTop = event.currentTarget.scrollTop;
+          }}
+          spellCheck={false}
+          wrap="off"
+          rows={Math.min(32, Math.max(14, lines.length + 1))}
+        />
+      </div>
+    </>
   );
 }

@@ -1,21 +1,19 @@
 /** The rules of a draft in their order: moved, added, copied, removed, and one of them opened for editing. */
 import { Group, Stack } from '@mantine/core';
-import { useCallback, useMemo, useRef, useState } from 'react';
+import { IconArrowDown, IconArrowUp, IconCopy, IconPencil, IconTrash } from '@tabler/icons-react';
+import { memo, useCallback, useMemo, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { useTranslation } from 'react-i18next';
 import type { Rule, RuleSet, SourceProblem } from '../../../api/types.ts';
-import { AddButton } from '../../../components/buttons.tsx';
+import { AddButton, IconButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { CommandsEditor } from './commands-editor.tsx';
-import { MeetingChoice } from './meeting-choice.tsx';
-import { MeetingOffer } from './meeting-offer.tsx';
 import { NamesEditor } from './names-editor.tsx';
+import { RuleCard } from './rule-card.tsx';
 import { RuleEditor } from './rule-editor.tsx';
-import { RuleSetCard } from './rule-set-card.tsx';
 import { RuleSetNamesProvider } from './rule-set-names.ts';
-import { RuleSetSwitch } from './rule-set-switch.tsx';
-import type { RuleTool } from './rule-tools.tsx';
-import { WeakCiphersEditor } from './weak-ciphers-editor.tsx';
-import { WinmailChoice } from './winmail-choice.tsx';
+import { MeetingChoice, RuleSetSwitch, WeakCiphersEditor, WinmailChoice } from './rule-set-switch.tsx';
 
 interface RuleSetCardsProps {
   readonly book: RuleSet;
@@ -176,5 +174,87 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
       <WinmailChoice chosen={book.unpackWinmail} onChange={set('unpackWinmail')} />
       <WeakCiphersEditor ciphers={book.weakCiphers ?? []} onChange={set('weakCiphers')} />
     </Stack>
+  );
+}
+
+interface RuleSetCardProps {
+  readonly rule: Rule;
+  readonly index: number;
+  readonly isLast: boolean;
+  readonly problems: readonly string[];
+  onTool(tool: RuleTool, index: number): void;
+}
+
+/** A rule of the draft that is not open: drawn again only when it has changed. */
+const RuleSetCard = memo(function RuleSetCard({ rule, index, isLast, problems, onTool }: RuleSetCardProps) {
+  const ends: RuleTool[] = [...(index === 0 ? ['up' as const] : []), ...(isLast ? ['down' as const] : [])];
+  return (
+    <RuleCard
+      rule={rule}
+      number={index + 1}
+      problems={problems}
+      aside={<RuleTools rule={rule.name} disabled={ends} onTool={(tool) => onTool(tool, index)} />}
+    />
+  );
+});
+
+const ICONS = { edit: IconPencil, up: IconArrowUp, down: IconArrowDown, copy: IconCopy, remove: IconTrash };
+type RuleTool = keyof typeof ICONS;
+const TOOLS = Object.keys(ICONS) as RuleTool[];
+
+interface RuleToolsProps {
+  readonly rule: string;
+  readonly disabled: readonly RuleTool[];
+  onTool(tool: RuleTool): void;
+}
+
+/** The small buttons of a rule's card: edit, move, copy, remove. */
+function RuleTools({ rule, disabled, onTool }: RuleToolsProps) {
+  const { t } = useTranslation();
+  return (
+    <Group gap={2} wrap="nowrap">
+      {TOOLS.map((tool) => {
+        const Icon = ICONS[tool];
+        return (
+          <IconButton
+            key={tool}
+            icon={Icon}
+            label={t(`rules.tool.${tool}`, { rule })}
+            data-tool={tool}
+            disabled={disabled.includes(tool)}
+            onClick={() => onTool(tool)}
+          />
+        );
+      })}
+    </Group>
+  );
+}
+
+const exception = (name: string): Rule => ({
+  name,
+  when: { all: [{ direction: 'outgoing' }, { isCalendar: true }] },
+  passes: [{ actions: [{ do: 'nothing' }] }],
+});
+
+function protectsRequests({ rules, meetingRequests }: RuleSet): boolean {
+  if (meetingRequests !== undefined) return false; // Somebody has chosen.
+  const actions = rules.flatMap(({ passes }) => passes.flatMap((pass) => pass.actions));
+  const protects = actions.some((action) => action.do === 'encrypt' || action.do === 'sign');
+  return protects && !JSON.stringify(rules.map(({ when }) => when)).includes('"isCalendar"');
+}
+
+/** Offers the rule that lets meeting requests leave as they are, with the reason, while no rule asks for them. */
+function MeetingOffer({ book, onAdd }: { book: RuleSet; onAdd(rule: Rule): void }) {
+  const { t } = useTranslation();
+  if (!protectsRequests(book)) return null;
+  return (
+    <Notice tone="calm" title={t('rules.meetings.title')}>
+      <Stack gap="xs" align="flex-start">
+        <BodyText>{t('rules.meetings.text')}</BodyText>
+        <SecondaryButton onClick={() => onAdd(exception(t('rules.meetings.name')))}>
+          {t('rules.meetings.add')}
+        </SecondaryButton>
+      </Stack>
+    </Notice>
   );
 }

@@ -1,7 +1,8 @@
-/** A switch that the rule book has for all mails, with what it does. */
-import { Switch } from '@mantine/core';
+/** Settings that apply to the whole rule set. */
+import { Checkbox, Group, NativeSelect, Radio, Stack, Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { Card } from '../../../components/surface.tsx';
+import type { RuleSet } from '../../../api/types.ts';
+import { Card, Surface } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
 
 interface RuleSetSwitchProps {
@@ -10,6 +11,7 @@ interface RuleSetSwitchProps {
   onChange(isOn: boolean): void;
 }
 
+/** A switch that the rule book has for all mails, with what it does. */
 export function RuleSetSwitch({ texts, isOn, onChange }: RuleSetSwitchProps) {
   const { t } = useTranslation();
   return (
@@ -20,6 +22,88 @@ export function RuleSetSwitch({ texts, isOn, onChange }: RuleSetSwitchProps) {
         checked={isOn}
         onChange={(event) => onChange(event.currentTarget.checked)}
       />
+    </Card>
+  );
+}
+
+type MeetingForm = NonNullable<RuleSet['meetingRequests']>;
+const FORMS: readonly MeetingForm[] = ['encrypted', 'signed', 'untouched'];
+
+interface MeetingChoiceProps {
+  readonly form: MeetingForm;
+  onChange(form: MeetingForm): void;
+}
+
+/** What is left of the rules' protection for meeting requests: one choice for all rules. */
+export function MeetingChoice({ form, onChange }: MeetingChoiceProps) {
+  const { t } = useTranslation();
+  return (
+    <Card title={t('meetingRequests.title')}>
+      <Hint>{t('meetingRequests.text')}</Hint>
+      <NativeSelect
+        label={t('meetingRequests.label')}
+        value={form}
+        onChange={(event) => onChange(event.currentTarget.value as MeetingForm)}
+        data={FORMS.map((value) => ({ value, label: t(`meetingRequests.${value}`) }))}
+      />
+    </Card>
+  );
+}
+
+type Chosen = RuleSet['unpackWinmail'];
+
+interface WinmailChoiceProps {
+  readonly chosen: Chosen;
+  onChange(chosen: Chosen): void;
+}
+
+/** What becomes of Outlook's `winmail.dat`, for all mails. */
+export function WinmailChoice({ chosen, onChange }: WinmailChoiceProps) {
+  const { t } = useTranslation();
+  return (
+    <Surface title={t('unpackWinmail.title')}>
+      <Radio.Group
+        aria-label={t('unpackWinmail.title')}
+        value={chosen ?? 'unlessSigned'}
+        onChange={(value) => onChange(value === 'always' || value === 'never' ? value : undefined)}
+      >
+        <Stack gap="sm">
+          <Hint>{t('unpackWinmail.text')}</Hint>
+          {(['unlessSigned', 'always', 'never'] as const).map((value) => (
+            <Radio key={value} value={value} label={t(`unpackWinmail.${value}`)} />
+          ))}
+        </Stack>
+      </Radio.Group>
+    </Surface>
+  );
+}
+
+type WeakCiphers = NonNullable<RuleSet['weakCiphers']>;
+
+const CIPHERS: WeakCiphers = ['3des', 'rc2', 'rc4', 'des'];
+
+interface WeakCiphersEditorProps {
+  readonly ciphers: WeakCiphers;
+  onChange(ciphers: WeakCiphers): void;
+}
+
+/** The switch for S/MIME mail in ciphers that protect nobody any more: which of them are opened. */
+export function WeakCiphersEditor({ ciphers, onChange }: WeakCiphersEditorProps) {
+  const { t } = useTranslation();
+  return (
+    <Card title={t('weakCiphers.title')}>
+      <Hint>{t('weakCiphers.text')}</Hint>
+      <Checkbox.Group
+        aria-label={t('weakCiphers.title')}
+        value={[...ciphers]}
+        onChange={(chosen) => onChange(CIPHERS.filter((cipher) => chosen.includes(cipher)))}
+      >
+        <Group gap="lg">
+          {CIPHERS.map((cipher) => (
+            <Checkbox key={cipher} value={cipher} label={cipher.toUpperCase()} />
+          ))}
+        </Group>
+      </Checkbox.Group>
     </Card>
   );
 }

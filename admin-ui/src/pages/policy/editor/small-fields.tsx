@@ -1,4 +1,4 @@
-/** Fields that several actions have, and those of checking a signature. */
+/** Fields that several actions share. */
 import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';

@@ -1,15 +1,18 @@
-/** Subject and text of one notice in one language, with what people will read beside it; an empty field is the built-in text. */
-import { Button, Group, NativeSelect, SimpleGrid, Stack, Textarea, TextInput } from '@mantine/core';
-import { useState } from 'react';
+/** The notice templates of each mail domain: form and preview. */
+import { Button, Group, NativeSelect, SimpleGrid, Stack, Textarea, TextInput, Title } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { NoticeKind, NoticeTemplate, NoticeWords } from '../../../api/types.ts';
+import type { MailLanguage, NoticeKind, NoticeTemplate, NoticeWords } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { runs, SecondaryButton } from '../../../components/buttons.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { TemplateEditor } from '../../../components/template-choice.tsx';
+import { Hint, ItemTitle, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
-import { NoticePreview } from './notice-preview.tsx';
 
 type Language = keyof NoticeTemplate;
 const LANGUAGES: readonly Language[] = ['en', 'de', 'nl', 'fr'];
@@ -24,7 +27,8 @@ interface NoticeFormProps {
   setLanguage(language: Language): void;
 }
 
-export function NoticeForm(props: NoticeFormProps) {
+/** Subject and text of one notice in one language, with what people will read beside it; an empty field is the built-in text. */
+function NoticeForm(props: NoticeFormProps) {
   const { domain, own, words, kind, language, setKind, setLanguage } = props;
   const { t } = useTranslation();
   const can = useCan();
@@ -102,3 +106,92 @@ function emptyTemplate(kinds: readonly NoticeKind[]): NoticeTemplate {
   const texts = Object.fromEntries(kinds.map((kind) => [kind, { subject: '', text: '' }]));
   return Object.fromEntries(LANGUAGES.map((code) => [code, texts])) as NoticeTemplate;
 }
+
+const DEBOUNCE_MS = 400;
+
+interface NoticePreviewProps {
+  readonly domain: string;
+  readonly template: NoticeTemplate;
+  readonly language: keyof NoticeTemplate;
+  readonly kind: NoticeKind;
+}
+
+/** The notice as people will read it, before it is saved, and what is wrong with its words in braces. */
+function NoticePreview({ domain, template, language, kind }: NoticePreviewProps) {
+  const { t } = useTranslation();
+  const id = useId();
+  const [settled] = useDebouncedValue(template, DEBOUNCE_MS);
+  const query = useQuery({
+    queryKey: ['notices', 'preview', domain, language, kind, settled],
+    queryFn: () => api.notices.preview.mutate({ domain, language, kind, template: settled }),
+    placeholderData: keepPreviousData,
+    gcTime: 0, // Each keystroke makes another one.
+  });
+  return (
+    <section aria-labelledby={id} className="sg-beside">
+      <Title order={3} id={id} mb="xs">
+        {t('pdf.template.preview.title')}
+      </Title>
+      <QueryResult query={query}>
+        {({ subject, text, problems }) => (
+          <Stack gap="sm">
+            {problems.length > 0 && (
+              <Notice tone="warn">
+                {problems.map(({ language: code, kind: of, problem, word }) => (
+                  <div key={`${code} ${of} ${problem} ${word}`}>
+                    {t(`notices.problem.${problem}`, {
+                      word: `{${word}}`,
+                      notice: t(`notices.kindWord.${of}`),
+                      language: t(`pdf.language.${code}`),
+                    })}
+                  </div>
+                ))}
+              </Notice>
+            )}
+            <div className="sg-sheet sg-sheet-text">
+              {subject !== '' && (
+                <>
+                  <Hint>{t('pdf.template.preview.subject')}</Hint>
+                  <ItemTitle mb="sm">{subject}</ItemTitle>
+                </>
+              )}
+              <LongText style={{ whiteSpace: 'pre-wrap' }}>{text}</LongText>
+            </div>
+          </Stack>
+        )}
+      </QueryResult>
+    </section>
+  );
+}
+
+/** In which words the gateway writes to people, for each mail domain. */
+export function NoticesTab() {
+  const { t, i18n } = useTranslation();
+  // Kept here: the form begins anew with each text that is saved.
+  const [kind, setKind] = useState<NoticeKind>('acknowledge');
+  const [chosen, setChosen] = useState<{ domain: string; language: MailLanguage } | null>(null);
+  const words = useQuery({
+    queryKey: ['notices', 'words'],
+    queryFn: async () => (await api.notices.templates.query()).words,
+  });
+  return (
+    <QueryResult query={words}>
+      {(known) => (
+        <TemplateEditor
+          title={t('notices.title')}
+          queryKey={['notices', 'templates']}
+          load={async () => (await api.notices.templates.query()).templates}
+          form={(domain, own, read) => (
+            <NoticeForm
+              {...{ domain, own, words: known, kind, setKind }}
+              language={chosen?.domain === domain ? chosen.language : (read ?? languageOf(i18n.language))}
+              setLanguage={(language) => setChosen({ domain, language })}
+            />
+          )}
+        />
+      )}
+    </QueryResult>
+  );
+}
+
+const languageOf = (code: string): MailLanguage => (code === 'de' || code === 'nl' ? code : 'en');

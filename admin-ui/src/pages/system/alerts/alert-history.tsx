@@ -3,11 +3,10 @@ import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { StatusBadge } from '../../../components/mark.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RowList } from '../../../components/row-list.tsx';
 import { Surface } from '../../../components/surface.tsx';
-import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { AlarmLink, alarmWords } from './alert-words.tsx';
 

@@ -3,7 +3,7 @@ import { FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RadioGroupField } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/number-field.tsx';
 import { fileAsBase64 } from '../../../components/save-file.ts';
 import { useForm } from '../../../components/use-form.ts';
 import type { Channel } from './channel-row.tsx';

@@ -4,9 +4,8 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { StatusBadge } from '../../../components/mark.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { LongText, RowTitle } from '../../../components/text.tsx';
+import { LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 

@@ -2,10 +2,12 @@
 import { Progress, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { StatusBadge } from '../../../components/mark.tsx';
-import { BodyText, Hint } from '../../../components/text.tsx';
+import { TextLink } from '../../../components/links.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { Surface } from '../../../components/surface.tsx';
+import { BodyText, Hint, StatusBadge } from '../../../components/text.tsx';
 import { formatBytes, formatDateTime, RelativeTime } from '../../../components/time.tsx';
-import type { BackupRun, BackupState } from './use-backups.ts';
+import { type BackupRun, type BackupState, useBackups } from './use-backups.ts';
 
 /** What the test has found, or why the backup failed. */
 export function detailOf({ end }: BackupRun, t: TFunction): string {
@@ -50,5 +52,20 @@ export function BackupStatus({ state }: { state: BackupState }) {
         </Hint>
       )}
     </Stack>
+  );
+}
+
+/** Backups on the first page: how old the last one is and what its restore test found, with the way to their page. */
+export function BackupCard() {
+  const { t } = useTranslation();
+  const more = (
+    <TextLink size="sm" to="/system/backup">
+      {t('backup.more')}
+    </TextLink>
+  );
+  return (
+    <Surface title={t('backup.title')} aside={more}>
+      <QueryResult query={useBackups()}>{(state) => <BackupStatus state={state} />}</QueryResult>
+    </Surface>
   );
 }

@@ -7,13 +7,11 @@ import { TextError } from '../../../api/error-text.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { NumberField } from '../../../components/number-field.tsx';
-import { RadioGroupField } from '../../../components/radio-choice.tsx';
+import { NumberField, RadioGroupField } from '../../../components/number-field.tsx';
 import { saveFile } from '../../../components/save-file.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { newAgeKey } from './age-key.ts';
-import type { BackupPlan } from './use-backups.ts';
-import { BACKUPS_KEY } from './use-backups.ts';
+import { BACKUPS_KEY, type BackupPlan } from './use-backups.ts';
 
 const INTERVALS_HOURS = [1, 6, 12, 24, 168, 0] as const;
 

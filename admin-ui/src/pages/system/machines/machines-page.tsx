@@ -1,11 +1,19 @@
 /** Each gateway as a machine: its run level, what it still has to deliver, its processes, its log level. */
+
+import { Button, Group, SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { PageHeader } from '../../../components/page-head.tsx';
+import { useCan } from '../../../auth/use-session.ts';
+import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
+import { Card, PageHeader, Surface } from '../../../components/surface.tsx';
+import { BodyText, Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { formatBytes, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
-import { MachineCard } from './machine-card.tsx';
+import { type MachineAct, MachineDialog } from './machine-dialog.tsx';
 
 const POLL_MS = 3000; // Who drains a gateway watches its mails go.
 
@@ -25,6 +33,148 @@ export function MachinesPage() {
           rows.map((row) => <MachineCard key={row.name} row={row} onChanged={() => void query.refetch()} />)
         }
       </QueryResult>
+    </>
+  );
+}
+
+type MachineRow = Awaited<ReturnType<typeof api.system.machines.query>>[number];
+type MachineState = NonNullable<MachineRow['state']>;
+
+const TONES = { running: 'good', draining: 'warn', stopped: 'bad' } as const;
+const LEVELS = ['running', 'draining', 'stopped'] as const;
+
+/** One machine, and what can be done to it. */
+function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [act, setAct] = useState<MachineAct | null>(null);
+  const { name, isThis, state } = row;
+  const title = isThis ? t('machines.this', { name }) : name;
+  if (state === null)
+    return (
+      <Surface title={title} aside={<StatusBadge tone="bad">{t('machines.silent')}</StatusBadge>}>
+        <BodyText>{t('machines.silentText')}</BodyText>
+      </Surface>
+    );
+  const level = state.runLevel?.level ?? 'running';
+  return (
+    <Card
+      title={title}
+      aside={<StatusBadge tone={TONES[level]}>{t(`machines.level.${level}.name`)}</StatusBadge>}
+      gap="md"
+    >
+      <Facts state={state} />
+      <Group gap="xs">
+        {can('system.setRunLevel') &&
+          LEVELS.filter((to) => to !== level).map((to) => (
+            <Button
+              key={to}
+              variant={to === 'running' ? 'filled' : 'default'}
+              onClick={() => setAct({ level: to })}
+            >
+              {t(`machines.level.${to}.action`)}
+            </Button>
+          ))}
+        {can('system.setLogLevel') && (
+          <SecondaryButton onClick={() => setAct('log')}>{t('machines.log.action')}</SecondaryButton>
+        )}
+      </Group>
+      <Processes state={state} onRestart={state.isSupervised && can('system.restart') ? setAct : null} />
+      {act !== null && (
+        <MachineDialog gateway={name} act={act} onClose={() => setAct(null)} onDone={onChanged} />
+      )}
+    </Card>
+  );
+}
+
+function Facts({ state }: { state: MachineState }) {
+  const { t, i18n } = useTranslation();
+  const { runLevel, logLevel, mails } = state;
+  const left = mails.inLine + mails.fresh;
+  const end = mails.deferred + mails.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
+  const lines = [
+    t('machines.mails', mails),
+    t('machines.about', {
+      hostname: state.hostname,
+      version: state.version,
+      at: formatDateTime(state.bootedAtMs),
+    }),
+    t('machines.room', {
+      load: state.load.toLocaleString(i18n.language, { maximumFractionDigits: 1 }),
+      processors: state.processors,
+      free: formatBytes(state.freeMemoryBytes),
+      memory: formatBytes(state.memoryBytes),
+      disk: formatBytes(state.freeDiskBytes),
+    }),
+    ...(logLevel
+      ? [t('machines.log.until', { level: logLevel.level, at: formatDateTime(logLevel.untilMs) })]
+      : []),
+  ];
+  return (
+    <Stack gap={4}>
+      {runLevel && runLevel.level !== 'running' && (
+        <Notice
+          tone="warn"
+          title={
+            runLevel.level === 'stopped'
+              ? t('machines.halted')
+              : t(left > 0 ? 'machines.drain.left' : end, { count: left })
+          }
+        >
+          {t('machines.since', {
+            at: formatDateTime(runLevel.sinceMs),
+            actor: runLevel.actor,
+            reason: runLevel.reason,
+          })}
+        </Notice>
+      )}
+      {lines.map((line) => (
+        <LongText key={line}>{line}</LongText>
+      ))}
+    </Stack>
+  );
+}
+
+function Processes({
+  state,
+  onRestart,
+}: {
+  state: MachineState;
+  onRestart: ((act: MachineAct) => void) | null;
+}) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="xs">
+        {state.processes.map(({ name, isUp, sinceMs }) => (
+          <Group key={name} gap="sm" wrap="nowrap">
+            <Stack gap={0} flex={1} miw={0}>
+              <RowTitle>{t(`process.${name}`)}</RowTitle>
+              <Caption>
+                {name}
+                {sinceMs !== null && (
+                  <>
+                    {' · '}
+                    <RelativeTime atMs={sinceMs} />
+                  </>
+                )}
+              </Caption>
+            </Stack>
+            <StatusBadge tone={isUp ? 'good' : 'bad'}>
+              {t(isUp ? 'processState.ready' : 'processState.down')}
+            </StatusBadge>
+            {onRestart && (
+              <RowButton
+                aria-label={`${t('machines.restart.action')}: ${name}`}
+                onClick={() => onRestart({ process: name })}
+              >
+                {t('machines.restart.action')}
+              </RowButton>
+            )}
+          </Group>
+        ))}
+      </SimpleGrid>
+      {!state.isSupervised && <Hint>{t('machines.units')}</Hint>}
     </>
   );
 }

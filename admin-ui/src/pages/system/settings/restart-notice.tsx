@@ -1,9 +1,13 @@
-/** How the last change of the settings goes, or why it was undone. */
+/** Shows a change to `sealgate.yaml`: its differences, and the restart that follows. */
+
+import { SimpleGrid, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { Notice } from '../../../components/notice.tsx';
+import { Caption, RowTitle } from '../../../components/text.tsx';
 import { formatDateTime } from '../../../components/time.tsx';
 import type { SettingsState } from './use-settings.ts';
 
+/** How the last change of the settings goes, or why it was undone. */
 export function RestartNotice({ state: { isRestarting, last } }: { state: SettingsState }) {
   const { t } = useTranslation();
   if (isRestarting)
@@ -23,4 +27,30 @@ export function RestartNotice({ state: { isRestarting, last } }: { state: Settin
       })}
     </Notice>
   );
+}
+
+interface DifferenceProps {
+  readonly entries: readonly { readonly name: string; readonly before: string; readonly after: string }[];
+}
+
+/** Entries of `sealgate.yaml` as they are and as they would be. */
+export function SettingsDifference({ entries }: DifferenceProps) {
+  const { t } = useTranslation();
+  return entries.map((entry) => (
+    <Stack key={entry.name} gap={4}>
+      <RowTitle long>{entry.name}</RowTitle>
+      <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="xs">
+        {(['before', 'after'] as const).map((side) => (
+          <div key={side} className="sg-surface">
+            <Caption px="sm" pt={6}>
+              {t(`settings.${side}`)}
+            </Caption>
+            <pre className="sg-source" style={{ padding: '0.25rem 0.75rem 0.5rem' }}>
+              {entry[side] || t('settings.none')}
+            </pre>
+          </div>
+        ))}
+      </SimpleGrid>
+    </Stack>
+  ));
 }

@@ -4,14 +4,14 @@ import { IconCheck } from '@tabler/icons-react';
 import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useRef } from 'react';
 import { useTranslation } from 'react-i18next';
+import { CopyTextButton } from '../../../components/buttons.tsx';
+import { TextLink } from '../../../components/links.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { PageHeader } from '../../../components/page-head.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Card } from '../../../components/surface.tsx';
+import { Card, PageHeader } from '../../../components/surface.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { ApplyStep } from './apply-step.tsx';
-import { ConnectStep } from './connect-step.tsx';
 import { QuestionStep } from './question-step.tsx';
 import { TestStep } from './test-step.tsx';
 import { QUESTION_NAMES, type SetupState, STEPS, type Step, type StepProps, useSetup } from './use-setup.ts';
@@ -78,6 +78,49 @@ function Steps({ state }: { state: SetupState }) {
         <BodyText maw={680}>{t(`setup.step.${step}.text`)}</BodyText>
         <StepBody step={step} state={state} onNext={() => go(STEPS[number])} />
       </Card>
+    </Stack>
+  );
+}
+
+function OtherSide({ state: { tryOut, answers, lines, inside } }: { state: SetupState }) {
+  const { t } = useTranslation();
+  const { mailServer } = answers;
+  if (tryOut) return <Notice tone="warn">{t('setup.connect.tryOut')}</Notice>;
+  if (mailServer && !('host' in mailServer))
+    return (
+      <TextLink to="/mail-flow/cloud">
+        {t('setup.connect.cloud', { name: t(`setup.choice.${mailServer.kind}`) })}
+      </TextLink>
+    );
+  return (
+    <>
+      {inside !== null && <BodyText>{t('setup.connect.send', { inside })}</BodyText>}
+      {lines !== null && (
+        <>
+          <BodyText>{t(`setup.connect.${mailServer?.kind}`)}</BodyText>
+          <pre className="sg-source sg-surface">{lines}</pre>
+          <Group>
+            <CopyTextButton text={lines} />
+          </Group>
+        </>
+      )}
+      <BodyText>{t('setup.connect.mx')}</BodyText>
+    </>
+  );
+}
+
+/** What is to be done on the other side: lines for the own mail server, or the way into the guide for a cloud. */
+function ConnectStep({ state, onNext }: StepProps) {
+  const { t } = useTranslation();
+  return (
+    <Stack className="sg-long">
+      <OtherSide state={state} />
+      <TextLink to="/certificates/import">
+        {t(state.answers.authority?.kind === 'import' ? 'setup.connect.importOwn' : 'setup.connect.import')}
+      </TextLink>
+      <Group>
+        <Button onClick={onNext}>{t('setup.next')}</Button>
+      </Group>
     </Stack>
   );
 }

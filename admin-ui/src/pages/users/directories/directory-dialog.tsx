@@ -10,14 +10,17 @@ import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
-import type { Form } from '../../../components/use-form.ts';
-import { useForm } from '../../../components/use-form.ts';
-import { CertificatesStep } from './certificates-step.tsx';
-import { LookupStep } from './lookup-step.tsx';
+import { type Form, useForm } from '../../../components/use-form.ts';
 import { isServer } from './new-directory.ts';
-import { ReadingStep } from './reading-step.tsx';
-import { SeatsStep } from './seats-step.tsx';
-import { BindStep, ServerStep, UsersStep } from './server-steps.tsx';
+import {
+  BindStep,
+  CertificatesStep,
+  LookupStep,
+  ReadingStep,
+  SeatsStep,
+  ServerStep,
+  UsersStep,
+} from './server-steps.tsx';
 import { TestResult } from './test-result.tsx';
 
 interface DirectoryDialogProps {

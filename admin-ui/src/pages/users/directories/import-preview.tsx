@@ -4,7 +4,6 @@ import { useTranslation } from 'react-i18next';
 import type { ImportPreview } from '../../../api/types.ts';
 import { Notice } from '../../../components/notice.tsx';
 import { RowTitle } from '../../../components/text.tsx';
-import { GroupCycles } from './group-cycles.tsx';
 
 export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
   const { t } = useTranslation();
@@ -78,5 +77,17 @@ export function SampleList({ title, lines, count }: SampleListProps) {
         {count > lines.length && <div>{t('directory.more', { count: count - lines.length })}</div>}
       </Text>
     </details>
+  );
+}
+
+/** Groups that contain each other: they do no harm, but nobody has meant them. */
+export function GroupCycles({ circles }: { circles: readonly (readonly string[])[] }) {
+  const { t } = useTranslation();
+  return (
+    <Notice tone="warn" title={t('directory.circles')}>
+      {circles.map((circle) => (
+        <div key={circle.join()}>{[...circle, circle[0]].join(' → ')}</div>
+      ))}
+    </Notice>
   );
 }

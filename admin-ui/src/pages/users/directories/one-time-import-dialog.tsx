@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
 import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RadioGroupField } from '../../../components/radio-choice.tsx';
+import { RadioGroupField } from '../../../components/number-field.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { Published } from './difference-dialog.tsx';

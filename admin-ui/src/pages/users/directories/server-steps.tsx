@@ -1,8 +1,16 @@
-/** Which servers, who signs in there, and where in the directory the people are. */
-import { PasswordInput, TagsInput, TextInput } from '@mantine/core';
+/** The steps of the dialog that connects a directory. */
+import { Checkbox, PasswordInput, TagsInput, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import { directoryNamesQuery } from '../../../api/queries.ts';
 import type { DirectorySettings, DirectoryTest } from '../../../api/types.ts';
-import { changedUser, StartTlsField, TrustedCaField } from '../../../components/server-fields.tsx';
+import {
+  changedUser,
+  NumberField,
+  RadioGroupField,
+  StartTlsField,
+  TrustedCaField,
+} from '../../../components/number-field.tsx';
 import type { Form } from '../../../components/use-form.ts';
 import { hostOf, isServer, serverOf } from './new-directory.ts';
 
@@ -128,6 +136,154 @@ export function UsersStep({ form, once }: StepProps) {
           onChange={(typed) => form.setValues({ follow: [...new Set(typed.map(hostOf))] })}
         />
       )}
+    </>
+  );
+}
+
+/** Who gets a seat by a directory. */
+export function SeatsStep({ form }: StepProps) {
+  const { seats } = form.values;
+  const { t } = useTranslation();
+  const names = useQuery(directoryNamesQuery);
+  const before = seats ?? { groups: [], takesOver: false };
+  return (
+    <>
+      <RadioGroupField
+        label={t('directories.seatsLabel')}
+        value={String(seats !== null)}
+        onChange={(value) => form.setValues({ seats: value === 'true' ? before : null })}
+        choices={{ false: t('directories.noSeats'), true: t('directories.givesSeats') }}
+      />
+      {seats && (
+        <>
+          <TagsInput
+            label={t('directories.seatGroups')}
+            description={t('directories.seatGroupsHelp')}
+            data={[...(names.data?.groups ?? [])]}
+            value={[...seats.groups]}
+            maxTags={200}
+            splitChars={[]} // A group may have a comma in its name.
+            acceptValueOnBlur
+            onChange={form.field('seats.groups').onChange}
+          />
+          <Checkbox label={t('directories.takesOver')} {...form.checkbox('seats.takesOver')} />
+        </>
+      )}
+    </>
+  );
+}
+
+type Lookup = NonNullable<DirectorySettings['lookup']>;
+
+const DEFAULTS: Lookup = {
+  partners: [],
+  answerMinutes: 15,
+  lastKnownHours: 24,
+  waitMinutes: 10,
+  otherwise: 'hold',
+};
+const TIMES = [
+  ['answerMinutes', 1, 1440],
+  ['lastKnownHours', 0, 720],
+  ['waitMinutes', 0, 120],
+] as const;
+
+/** Whether a directory is asked when a mail needs it, and what becomes of a mail while it is silent. */
+export function LookupStep({ form }: StepProps) {
+  const { lookup } = form.values;
+  const { t } = useTranslation();
+  return (
+    <>
+      <Checkbox
+        data-autofocus
+        label={t('directories.lookup.on')}
+        description={t('directories.lookup.help')}
+        checked={lookup !== null}
+        onChange={(event) => form.setValues({ lookup: event.currentTarget.checked ? DEFAULTS : null })}
+      />
+      {lookup && (
+        <>
+          <TagsInput
+            label={t('directories.lookup.partners')}
+            description={t('directories.lookup.partnersHelp')}
+            placeholder={lookup.partners.length === 0 ? 'partner.example' : undefined}
+            value={[...lookup.partners]}
+            maxTags={200}
+            acceptValueOnBlur
+            onChange={form.field('lookup.partners').onChange}
+          />
+          {TIMES.map(([name, min, max]) => (
+            <NumberField
+              key={name}
+              label={t(`directories.lookup.${name}`)}
+              {...{ min, max }}
+              {...form.field(`lookup.${name}`)}
+            />
+          ))}
+          <RadioGroupField
+            label={t('directories.lookup.otherwise')}
+            {...form.field('lookup.otherwise')}
+            choices={{ hold: t('directories.lookup.hold'), strictest: t('directories.lookup.strictest') }}
+          />
+        </>
+      )}
+    </>
+  );
+}
+
+/** What becomes of certificates in the entries of a directory. */
+export function CertificatesStep({ form }: StepProps) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <Checkbox
+        data-autofocus
+        label={t('directories.certificates.read')}
+        description={t('directories.certificates.readHelp')}
+        {...form.checkbox('readsCertificates')}
+      />
+      <RadioGroupField
+        label={t('directories.published.label')}
+        description={t('directories.published.help')}
+        {...form.field('publishes')}
+        choices={{
+          no: t('directories.published.no'),
+          yes: t('directories.published.yes'),
+          outlook: t('directories.published.outlook'),
+        }}
+      />
+    </>
+  );
+}
+
+const NUMBERS = [
+  ['everyMinutes', 5, 10_080],
+  ['vanishPercentMax', 0, 100],
+  ['patienceHours', 1, 8760],
+] as const;
+
+/** How often a directory is read, when an operator is asked or warned, and into which lists it goes. */
+export function ReadingStep({ form }: StepProps) {
+  const { t } = useTranslation();
+  return (
+    <>
+      {NUMBERS.map(([name, min, max]) => (
+        <NumberField
+          key={name}
+          label={t(`directories.reading.${name}`)}
+          {...{ min, max }}
+          {...form.field(name)}
+        />
+      ))}
+      {(['peopleList', 'groupsList'] as const).map((name) => (
+        <TextInput
+          key={name}
+          label={t(`directories.reading.${name}`)}
+          maxLength={60}
+          required
+          {...form.field(name)}
+        />
+      ))}
     </>
   );
 }

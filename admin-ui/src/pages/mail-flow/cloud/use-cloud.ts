@@ -1,3 +1,0 @@
-/** Query key of the cloud mail servers. */
-
-export const CLOUD_KEY = ['cloud'];
