@@ -11,13 +11,13 @@ import { PasswordForm } from '../auth/password-form.tsx';
 import { RETURNED } from '../auth/provider-redirect.ts';
 import { SignInPage } from '../auth/sign-in-page.tsx';
 import { SessionContext, useSessionQuery } from '../auth/use-session.ts';
+import { PageHeader } from '../components/layout.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
-import { PageHeader } from '../components/surface.tsx';
 import { Shell } from './shell.tsx';
 
 const PastPages = lazy(() => import('./past-pages.tsx'));
 const ProviderReturnPage = lazy(() => import('../auth/provider-return-page.tsx'));
-const SetUpFactorPage = lazy(() => import('../auth/set-up-factor-page.tsx'));
+const SetUpFactorPage = lazy(() => import('../auth/two-factor-setup-page.tsx'));
 
 export function AuthGate() {
   const { t } = useTranslation();

@@ -8,7 +8,7 @@ import { api } from '../api/client.ts';
 import { addressAt, stopClockAt } from '../api/past.ts';
 import { SessionContext, useSession } from '../auth/use-session.ts';
 import { ErrorNotice } from '../components/notice.tsx';
-import { ReadingLog } from '../components/reading-log.tsx';
+import { ReadingLog } from '../components/replay-progress.tsx';
 import { Shell } from './shell.tsx';
 import './past.css';
 import { Caption, RowTitle } from '../components/text.tsx';

@@ -10,7 +10,7 @@ import {
 import { AT } from '../api/past.ts';
 import { FirstSystemPage } from '../pages/system/system-tabs.tsx';
 import { AuthGate } from './auth-gate.tsx';
-import { NotFound, UnexpectedError } from './not-found.tsx';
+import { NotFound, UnexpectedError } from './error-pages.tsx';
 
 const text = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
 

@@ -26,10 +26,10 @@ import { useTranslation } from 'react-i18next';
 import { AT } from '../api/past.ts';
 import { useCan, useSession, useSignOut } from '../auth/use-session.ts';
 import { RowButton, SubtleButton } from '../components/buttons.tsx';
+import { PageHeader } from '../components/layout.tsx';
 import { Logo } from '../components/logo.tsx';
 import { Notice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
-import { PageHeader } from '../components/surface.tsx';
 import { Caption } from '../components/text.tsx';
 import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
 
@@ -174,7 +174,7 @@ function usePhoneMenu() {
   return { opened, isAway: isPhone && !opened, burger, open: () => setWanted(true), close };
 }
 
-const MomentDialog = lazy(() => import('./moment-dialog.tsx'));
+const MomentDialog = lazy(() => import('./point-in-time-dialog.tsx'));
 
 /** In the menu, for those who may look at the past. */
 function PastButton() {

@@ -4,13 +4,13 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate } from '../api/query-client.ts';
+import { PageHeader, Surface } from '../components/layout.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { QueryResult } from '../components/query-result.tsx';
-import { PageHeader, Surface } from '../components/surface.tsx';
 import { toast } from '../components/toast.tsx';
-import { OwnFactors } from './own-factors.tsx';
 import { PasswordForm } from './password-form.tsx';
 import { SessionList } from './session-list.tsx';
+import { OwnFactors } from './two-factor-settings.tsx';
 import { ACCOUNT_KEY } from './use-factors.ts';
 import { useSession } from './use-session.ts';
 

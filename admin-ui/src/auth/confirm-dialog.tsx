@@ -7,7 +7,7 @@ import { api } from '../api/client.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { BodyText } from '../components/text.tsx';
-import { CredentialsForm } from './proof-form.tsx';
+import { CredentialsForm } from './credentials-form.tsx';
 import { beginProviderRedirect } from './provider-redirect.ts';
 import { useFactors } from './use-factors.ts';
 import { useSession } from './use-session.ts';

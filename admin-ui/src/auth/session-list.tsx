@@ -3,9 +3,9 @@ import { Group, Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';
 import { SubtleButton } from '../components/buttons.tsx';
-import { RowList } from '../components/row-list.tsx';
+import { formatDateTime } from '../components/format.tsx';
+import { RowList } from '../components/lists.tsx';
 import { Caption, RowTitle, StatusBadge } from '../components/text.tsx';
-import { formatDateTime } from '../components/time.tsx';
 
 type Row = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & { readonly isThis?: boolean };
 

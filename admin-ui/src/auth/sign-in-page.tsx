@@ -11,7 +11,7 @@ import { ErrorNotice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { Hint } from '../components/text.tsx';
 import { useAction } from '../components/use-action.ts';
-import { CredentialsForm } from './proof-form.tsx';
+import { CredentialsForm } from './credentials-form.tsx';
 import { beginProviderRedirect } from './provider-redirect.ts';
 
 export function SignInPage() {

@@ -9,9 +9,9 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton, SubtleButton } from './buttons.tsx';
+import { saveBlob } from './files.ts';
 import { type Column, type PartialRows, toCsv } from './list-view.ts';
 import { ErrorNotice, Notice } from './notice.tsx';
-import { saveBlob } from './save-file.ts';
 
 interface ExportButtonProps<Row> {
   /** Of the list, and of the file. */

@@ -9,9 +9,9 @@ import type { ApprovalPolicy } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { Surface } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Surface } from '../../components/surface.tsx';
 import { BodyText } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 

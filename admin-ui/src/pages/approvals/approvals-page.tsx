@@ -10,12 +10,12 @@ import type { ApprovalRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { formatDateTime } from '../../components/format.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../components/links.tsx';
+import { RowList } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { RowList } from '../../components/row-list.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatDateTime } from '../../components/time.tsx';
 import { ApprovalPolicyCard } from './approval-policy-card.tsx';
 
 const REFRESH_MS = 10_000; // Who asked waits for the other one on this page.

@@ -9,10 +9,10 @@ import { useTranslation } from 'react-i18next';
 import { addressAt } from '../../api/past.ts';
 import type { AuditRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { formatDateTime, RowTime } from '../../components/format.tsx';
 import { TextLink } from '../../components/links.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { formatDateTime, RowTime } from '../../components/time.tsx';
 
 interface EventItemProps {
   readonly row: AuditRow;

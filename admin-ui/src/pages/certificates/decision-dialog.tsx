@@ -3,12 +3,12 @@ import { Checkbox, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { CertificateRow } from '../../api/types.ts';
+import { saveFile } from '../../components/files.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { saveFile } from '../../components/save-file.ts';
 import { LongText } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { formatFingerprint } from './short-name.ts';
+import { formatFingerprint } from './certificate-text.ts';
 
 export type Decision = 'trusted' | 'distrusted' | 'revoke' | 'renew' | 'saveRevocation';
 type RevocationReason = Parameters<typeof api.certificates.revoke.mutate>[0]['why'];

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import type { ImportReport } from '../../api/types.ts';
 import { certificateLink, TextLink } from '../../components/links.tsx';
 import { Caption, ItemTitle, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatFingerprint, formatValidity } from './short-name.ts';
+import { formatFingerprint, formatValidity } from './certificate-text.ts';
 
 export const OUTCOME_TONES: Record<ImportReport['entries'][number]['outcome'], Tone> = {
   new: 'calm',

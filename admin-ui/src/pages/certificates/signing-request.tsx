@@ -4,8 +4,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { saveFile } from '../../components/files.ts';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { saveFile } from '../../components/save-file.ts';
 import { useForm } from '../../components/use-form.ts';
 import { ImportDialog } from './import-dialog.tsx';
 

@@ -9,8 +9,8 @@ import type { MasterKeyStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { CopyTextButton, SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { Card } from '../../components/surface.tsx';
 import { BodyText, Hint } from '../../components/text.tsx';
 
 const REFRESH_MS = 5_000;

@@ -4,8 +4,8 @@ import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { ClusterMember, MemberSummary } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { formatNumber } from '../../components/format.tsx';
 import { Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatNumber } from '../../components/time.tsx';
 
 interface MemberItemProps {
   readonly member: ClusterMember;

@@ -6,9 +6,9 @@ import { api } from '../../api/client.ts';
 import type { ClusterToken } from '../../api/types.ts';
 import { CopyTextButton } from '../../components/buttons.tsx';
 import { FormDialog, singleLine } from '../../components/form-dialog.tsx';
+import { formatDateTime } from '../../components/format.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { BodyText } from '../../components/text.tsx';
-import { formatDateTime } from '../../components/time.tsx';
 import { useForm } from '../../components/use-form.ts';
 
 type TokenRequest = Parameters<typeof api.cluster.token.mutate>[0];

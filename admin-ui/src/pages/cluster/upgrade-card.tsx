@@ -9,9 +9,9 @@ import type { UpgradePlan, UpgradeRow, UpgradeStatus } from '../../api/types.ts'
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Card } from '../../components/surface.tsx';
 import { BodyText, Hint, LongText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { StepList, StepTimeline } from './step-list.tsx';

@@ -8,15 +8,15 @@ import { api } from '../../api/client.ts';
 import type { MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { RowButton, runs } from '../../components/buttons.tsx';
+import { RowTime } from '../../components/format.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { RowList } from '../../components/lists.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { RowList } from '../../components/row-list.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
-import { RowTime } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { useInsidePort } from '../../components/use-inside-port.ts';
-import { MessageView, PROTECTION_TONES } from './mail-view.tsx';
+import { MessageView, PROTECTION_TONES } from './message-view.tsx';
 
 const REFRESH_MS = 1_500; // One presses a button and watches.
 

@@ -4,10 +4,10 @@ import { Link } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { MessagePage, MessageRow } from '../../api/types.ts';
+import { RowTime } from '../../components/format.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { Notice } from '../../components/notice.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { RowTime } from '../../components/time.tsx';
 
 export const STATE_TONES: Readonly<Record<MessageRow['state'], Tone>> = {
   'in-line': 'calm',

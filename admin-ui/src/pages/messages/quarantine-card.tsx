@@ -8,11 +8,11 @@ import { api } from '../../api/client.ts';
 import type { MessageOutline } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SubtleButton } from '../../components/buttons.tsx';
+import { formatBytes } from '../../components/format.tsx';
+import { Card } from '../../components/layout.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Card } from '../../components/surface.tsx';
 import { BodyText, Fact, Hint, LongText, RowTitle } from '../../components/text.tsx';
-import { formatBytes } from '../../components/time.tsx';
-import { QuarantineActions } from './quarantine-action.tsx';
+import { QuarantineActions } from './quarantine-actions.tsx';
 
 export function QuarantineCards({ spoolId }: { spoolId: string }) {
   const { t } = useTranslation();

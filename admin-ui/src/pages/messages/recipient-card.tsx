@@ -1,12 +1,12 @@
 /** What was decided for one recipient, why, and how its copies travelled. */
 
 import { BodyText, Caption, LongText, MonoText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { Card } from '../../components/surface.tsx';
+import { Card } from '../../components/layout.tsx';
 import { Group, List, Text } from '@mantine/core';
-import { InMailbox } from './in-mailbox.tsx';
+import { InMailbox } from './webmail-status.tsx';
 import { QueuedActions } from './queued-actions.tsx';
 import { Summary } from './summary.tsx';
-import { formatDateTime } from '../../components/time.tsx';
+import { formatDateTime } from '../../components/format.tsx';
 import { reasonText } from '../../locale/reasons.ts';
 import { type CopyTrace, type MessageTrace, type RecipientTrace } from '../../api/types.ts';
 import { useTranslation } from 'react-i18next';

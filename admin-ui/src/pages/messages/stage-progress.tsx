@@ -1,9 +1,9 @@
 /** The line of stages as a row of steps: what was passed, where it stands, how long each took. */
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';
-import { Surface } from '../../components/surface.tsx';
+import { formatDuration } from '../../components/format.tsx';
+import { Surface } from '../../components/layout.tsx';
 import { Caption, RowTitle } from '../../components/text.tsx';
-import { formatDuration } from '../../components/time.tsx';
 
 type StepState = 'done' | 'now' | 'stopped' | 'open';
 

@@ -1,9 +1,9 @@
 /** What happened to a mail, moment by moment, with the time in between. */
 import { useTranslation } from 'react-i18next';
 import type { MessageTrace } from '../../api/types.ts';
-import { Surface } from '../../components/surface.tsx';
+import { formatDateTime, formatDuration } from '../../components/format.tsx';
+import { Surface } from '../../components/layout.tsx';
 import { Caption, LongText, MonoText, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatDateTime, formatDuration } from '../../components/time.tsx';
 
 type Moment = MessageTrace['timeline'][number];
 

@@ -2,9 +2,9 @@
 import { List } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { Verdict } from '../../api/types.ts';
-import { Card, Surface } from '../../components/surface.tsx';
+import { formatDateTime } from '../../components/format.tsx';
+import { Card, Surface } from '../../components/layout.tsx';
 import { BodyText, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatDateTime } from '../../components/time.tsx';
 
 export const SIGNATURE_TONES: Record<Verdict['signature'], Tone> = {
   valid: 'good',

@@ -12,11 +12,11 @@ import type { OperatorRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
 import { SubtleButton } from '../../components/buttons.tsx';
+import { PageHeader, Surface } from '../../components/layout.tsx';
+import { RowList } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { RowList } from '../../components/row-list.tsx';
-import { PageHeader, Surface } from '../../components/surface.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../components/text.tsx';
-import { CreateOperatorDialog, type OperatorChange, OperatorDialog } from './operator-dialog.tsx';
+import { CreateOperatorDialog, type OperatorChange, OperatorDialog } from './operator-dialogs.tsx';
 import { OperatorTabs } from './operator-tabs.tsx';
 
 const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>

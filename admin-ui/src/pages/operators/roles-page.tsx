@@ -9,13 +9,13 @@ import { invalidate } from '../../api/query-client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton, RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { RowList } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { RowList } from '../../components/row-list.tsx';
-import { EmptyState, PageHeader, Surface } from '../../components/surface.tsx';
 import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { OperatorTabs } from './operator-tabs.tsx';
-import { type AllRoles, type CustomRole, permissionText, ROLES, rolesQuery } from './own-roles.ts';
+import { type AllRoles, type CustomRole, permissionText, ROLES, rolesQuery } from './roles.ts';
 
 const NEW: CustomRole = { name: '', permissions: [], operators: [] };
 

@@ -4,10 +4,10 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { formatNumber } from '../../components/format.tsx';
+import { Surface } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Surface } from '../../components/surface.tsx';
-import { formatNumber } from '../../components/time.tsx';
 import { Plot, type Series } from './plot.tsx';
 
 type Flow = Awaited<ReturnType<typeof api.mails.flow.query>>;

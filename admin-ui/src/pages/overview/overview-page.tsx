@@ -7,19 +7,19 @@ import { useTranslation } from 'react-i18next';
 import { overviewQuery } from '../../api/queries.ts';
 import type { GatewayStatus, Overview } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
+import { formatBytes } from '../../components/format.tsx';
+import { Card, Figure, PageHeader, Surface } from '../../components/layout.tsx';
 import { ButtonLink } from '../../components/links.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Card, Figure, PageHeader, Surface } from '../../components/surface.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatBytes } from '../../components/time.tsx';
 import { useInsidePort } from '../../components/use-inside-port.ts';
 import { AlarmLink } from '../system/alerts/alert-words.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
 import { SetupOffer } from '../system/setup/setup-offer.tsx';
 import { AlertList } from './alert-list.tsx';
-import { ClusterCard, ExpiringCard, RecentMessages } from './cluster-card.tsx';
 import { FlowCard } from './flow-card.tsx';
+import { ClusterCard, ExpiringCard, RecentMessages } from './summary-cards.tsx';
 
 const REFRESH_MS = 5_000;
 

@@ -10,13 +10,13 @@ import type { PdfPairRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { formatDate, formatDateTime } from '../../components/format.tsx';
+import { EmptyState } from '../../components/layout.tsx';
+import { PagedList } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { PagedList } from '../../components/row-list.tsx';
+import { RevealedSecret } from '../../components/revealed-secret.tsx';
 import { RowMenu } from '../../components/row-menu.tsx';
-import { RevealedSecret } from '../../components/shown-password.tsx';
-import { EmptyState } from '../../components/surface.tsx';
 import { Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatDate, formatDateTime } from '../../components/time.tsx';
 import { PdfFigures } from './pdf-figures.tsx';
 
 export function PairsTab() {

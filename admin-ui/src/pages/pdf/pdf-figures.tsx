@@ -4,10 +4,10 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfStatistics } from '../../api/types.ts';
+import { formatDate } from '../../components/format.tsx';
+import { Figure } from '../../components/layout.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Figure } from '../../components/surface.tsx';
 import { Hint } from '../../components/text.tsx';
-import { formatDate } from '../../components/time.tsx';
 
 export function PdfFigures() {
   const { t } = useTranslation();

@@ -2,10 +2,10 @@
 import { useTranslation } from 'react-i18next';
 import { PanelTabs } from '../../auth/page-tabs.tsx';
 import { useCan } from '../../auth/use-session.ts';
-import { PageHeader } from '../../components/surface.tsx';
+import { PageHeader } from '../../components/layout.tsx';
 import { PairsTab } from './pairs-tab.tsx';
 import { PolicyTab } from './policy-tab.tsx';
-import { TemplatesTab } from './template-form.tsx';
+import { TemplatesTab } from './templates-tab.tsx';
 
 const TABS = [
   { name: 'passwords', needs: 'pdf.pairs', content: PairsTab },

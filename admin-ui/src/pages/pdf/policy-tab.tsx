@@ -5,10 +5,10 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPolicy } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { NumberField } from '../../components/number-field.tsx';
+import { NumberField } from '../../components/fields.tsx';
+import { Surface } from '../../components/layout.tsx';
 import { PolicyForm } from '../../components/policy-form.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Surface } from '../../components/surface.tsx';
 import { BodyText } from '../../components/text.tsx';
 import type { Form } from '../../components/use-form.ts';
 

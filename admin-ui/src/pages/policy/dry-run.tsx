@@ -15,14 +15,14 @@ import {
 import { IconMail } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { NumberField } from '../../components/fields.tsx';
 import { StackForm } from '../../components/forms.tsx';
+import { Surface } from '../../components/layout.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
-import { NumberField } from '../../components/number-field.tsx';
-import { Surface } from '../../components/surface.tsx';
 import { LongText } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { type Form, useForm } from '../../components/use-form.ts';
-import { EMPTY_MESSAGE, explain, type TestMessage } from './dry-run-mail.ts';
+import { EMPTY_MESSAGE, explain, type TestMessage } from './dry-run-request.ts';
 import { DryRunResult } from './dry-run-result.tsx';
 import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 import { usePolicyScope } from './editor/policy-scope.ts';

@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import type { EvaluatedCondition, EvaluatedRule } from '../../api/types.ts';
 import { Hint, StatusBadge } from '../../components/text.tsx';
 import { type ConditionKinds, conditionKindsQuery } from './editor/condition-kinds.ts';
-import { conditionWords } from './editor/rule-words.ts';
+import { conditionWords } from './editor/describe-rule.ts';
 
 export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
   const { t } = useTranslation();

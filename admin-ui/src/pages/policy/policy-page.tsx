@@ -9,21 +9,21 @@ import { api } from '../../api/client.ts';
 import type { PolicyState, RuleSet } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
+import { formatDateTime } from '../../components/format.tsx';
+import { EmptyState, PageHeader } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { OrganisationSelect } from '../../components/organisation-choice.tsx';
+import { OrganisationSelect } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { EmptyState, PageHeader } from '../../components/surface.tsx';
 import { Hint } from '../../components/text.tsx';
-import { formatDateTime } from '../../components/time.tsx';
 import { DraftComparison } from './draft-comparison.tsx';
 import { DraftDiff } from './draft-diff.tsx';
-import { DraftNotice, RuleSetNotes, UndoButton } from './draft-notice.tsx';
 import { DryRun } from './dry-run.tsx';
 import { conditionKindsQuery } from './editor/condition-kinds.ts';
 import { DraftEditor } from './editor/draft-editor.tsx';
 import { PolicyScope, usePolicyScope } from './editor/policy-scope.ts';
 import { RuleCards } from './editor/rule-card.tsx';
-import { NoticesTab } from './notices/notice-form.tsx';
+import { NoticesTab } from './notices-tab.tsx';
+import { DraftNotice, RuleSetNotes, UndoButton } from './publishing.tsx';
 import './policy.css';
 
 export function PolicyPage() {

@@ -9,11 +9,11 @@ import type { DelegateRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
+import { formatDate } from '../../components/format.tsx';
+import { Card } from '../../components/layout.tsx';
+import { RowList } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { RowList } from '../../components/row-list.tsx';
-import { Card } from '../../components/surface.tsx';
 import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
-import { formatDate } from '../../components/time.tsx';
 import { useForm } from '../../components/use-form.ts';
 
 const DELEGATES_KEY = ['deputies'];

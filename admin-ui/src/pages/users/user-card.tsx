@@ -6,15 +6,15 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UserSource, UserView } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
+import { RelativeTime } from '../../components/format.tsx';
 import { StackForm } from '../../components/forms.tsx';
+import { Surface } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Surface } from '../../components/surface.tsx';
 import { Hint, StatusBadge } from '../../components/text.tsx';
-import { RelativeTime } from '../../components/time.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { conditionKindsQuery } from '../policy/editor/condition-kinds.ts';
-import { conditionWords } from '../policy/editor/rule-words.ts';
+import { conditionWords } from '../policy/editor/describe-rule.ts';
 
 export function UserCard() {
   const { t } = useTranslation();

@@ -16,13 +16,13 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { WebmailAccountRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { formatBytes, formatDate } from '../../components/format.tsx';
+import { EmptyState, Figure } from '../../components/layout.tsx';
+import { PagedList } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { PagedList } from '../../components/row-list.tsx';
 import { RowMenu } from '../../components/row-menu.tsx';
-import { EmptyState, Figure } from '../../components/surface.tsx';
 import { Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatBytes, formatDate } from '../../components/time.tsx';
-import { ChangeDialog, HistoryDialog, PasswordDialog } from './password-dialog.tsx';
+import { ChangeDialog, HistoryDialog, PasswordDialog } from './account-dialogs.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;

@@ -5,10 +5,10 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { WebmailPolicy } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { NumberField } from '../../components/number-field.tsx';
+import { NumberField } from '../../components/fields.tsx';
+import { Surface } from '../../components/layout.tsx';
 import { PolicyForm } from '../../components/policy-form.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Surface } from '../../components/surface.tsx';
 import type { Form } from '../../components/use-form.ts';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 

@@ -10,11 +10,11 @@ import type { WebmailServerRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { AddButton, SecondaryButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { formatBytes, RelativeTime } from '../../components/format.tsx';
+import { EmptyState, Surface } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { EmptyState, Surface } from '../../components/surface.tsx';
 import { Caption, ItemTitle, StatusBadge } from '../../components/text.tsx';
-import { formatBytes, RelativeTime } from '../../components/time.tsx';
 import { ServerDialog } from './server-dialog.tsx';
 import { useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
 

@@ -8,12 +8,12 @@ import { api } from '../../../api/client.ts';
 import type { SharedKeys } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, runs, SubtleButton } from '../../../components/buttons.tsx';
+import { saveFile } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { formatDate } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { saveFile } from '../../../components/save-file.ts';
-import { Surface } from '../../../components/surface.tsx';
 import { BodyText, Hint, RowTitle } from '../../../components/text.tsx';
-import { formatDate } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
 const TECHNOLOGIES = ['smime', 'openpgp'] as const;

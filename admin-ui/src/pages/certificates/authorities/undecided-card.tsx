@@ -9,11 +9,11 @@ import type { UndecidedAuthority } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { formatDate, RelativeTime } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
+import { RowList } from '../../../components/lists.tsx';
 import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { formatDate, RelativeTime } from '../../../components/time.tsx';
-import { formatFingerprint, formatValidity, shortName } from '../short-name.ts';
+import { formatFingerprint, formatValidity, shortName } from '../certificate-text.ts';
 
 interface Deciding {
   readonly row: UndecidedAuthority;

@@ -5,7 +5,7 @@ import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
 import { invalidate } from '../../../api/query-client.ts';
 import type { ImportJob } from '../../../api/types.ts';
-import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
+import { fileAsBase64, saveFile } from '../../../components/files.ts';
 
 const PART_BYTES = 4 * 1024 * 1024;
 const FOLLOW_MS = 1_000;

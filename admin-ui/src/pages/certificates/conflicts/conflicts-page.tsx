@@ -7,13 +7,13 @@ import { api } from '../../../api/client.ts';
 import type { CertificateRow, Conflict } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
+import { EmptyState, PageHeader } from '../../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
-import { PagedList } from '../../../components/row-list.tsx';
-import { EmptyState, PageHeader } from '../../../components/surface.tsx';
+import { PagedList } from '../../../components/lists.tsx';
 import { BodyText, Caption, ItemTitle, LongText } from '../../../components/text.tsx';
 import { CertificateTabs } from '../certificate-tabs.tsx';
+import { formatFingerprint, formatValidity, shortName } from '../certificate-text.ts';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
-import { formatFingerprint, formatValidity, shortName } from '../short-name.ts';
 
 interface Deciding {
   readonly conflict: Conflict;

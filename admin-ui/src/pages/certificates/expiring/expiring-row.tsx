@@ -5,9 +5,9 @@ import { useTranslation } from 'react-i18next';
 import { shownNowMs } from '../../../api/past.ts';
 import type { ExpiringRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { formatDate } from '../../../components/format.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
-import { formatDate } from '../../../components/time.tsx';
 
 const DAY_MS = 86_400_000;
 const SOON_DAYS = 30;

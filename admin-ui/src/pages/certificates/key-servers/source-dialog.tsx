@@ -2,13 +2,8 @@
 import { PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { KeySource } from '../../../api/types.ts';
+import { changedUser, RadioGroupField, StartTlsField, TrustedCaField } from '../../../components/fields.tsx';
 import { FormDialog } from '../../../components/form-dialog.tsx';
-import {
-  changedUser,
-  RadioGroupField,
-  StartTlsField,
-  TrustedCaField,
-} from '../../../components/number-field.tsx';
 import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 
 interface SourceDialogProps {

@@ -7,9 +7,9 @@ import type { CertificateDetail } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Card } from '../../../components/surface.tsx';
+import { formatDateTime } from '../../../components/format.tsx';
+import { Card } from '../../../components/layout.tsx';
 import { Fact } from '../../../components/text.tsx';
-import { formatDateTime } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 type Capabilities = CertificateDetail['abilities'][number];

@@ -7,7 +7,7 @@ import type { CertificateDetail } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton, SubtleButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Card } from '../../../components/surface.tsx';
+import { Card } from '../../../components/layout.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 

@@ -8,15 +8,15 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RecoverableKey } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { formatDate } from '../../../components/format.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
+import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
 import { Caption, StatusBadge, type Tone } from '../../../components/text.tsx';
-import { formatDate } from '../../../components/time.tsx';
 import { useForm } from '../../../components/use-form.ts';
+import { formatValidity, shortName } from '../certificate-text.ts';
 import { PrivateFileDialog } from '../private-file-dialog.tsx';
-import { formatValidity, shortName } from '../short-name.ts';
 
 const route = getRouteApi('/certificates/recovery');
 

@@ -7,9 +7,9 @@ import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Surface } from '../../../components/surface.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 
 const OFF = 0;

@@ -3,8 +3,8 @@ import { Checkbox, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudServerRow, CloudSettings } from '../../../api/types.ts';
+import { RadioGroupField } from '../../../components/fields.tsx';
 import { FormDialog } from '../../../components/form-dialog.tsx';
-import { RadioGroupField } from '../../../components/number-field.tsx';
 import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 import { CLOUD_KEY } from './cloud-step.tsx';
 

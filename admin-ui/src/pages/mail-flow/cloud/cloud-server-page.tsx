@@ -9,17 +9,17 @@ import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { Card, PageHeader } from '../../../components/layout.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Card, PageHeader } from '../../../components/surface.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { CLOUD_KEY, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
-import { CertificateStep, ExchangeStep } from './exchange-step.tsx';
+import { CertificateStep, ExchangeStep } from './exchange-steps.tsx';
 import { GoogleStep } from './google-step.tsx';
-import { BounceStep, MailInStep, MailOutStep } from './mail-test-step.tsx';
-import { ReturnStep, StartStep } from './return-step.tsx';
-import { SecretsCard } from './words-card.tsx';
+import { SecretsCard } from './secrets-card.tsx';
+import { ReturnStep, StartStep } from './switch-over-steps.tsx';
+import { BounceStep, MailInStep, MailOutStep } from './test-steps.tsx';
 
 const route = getRouteApi('/mail-flow/cloud/$name');
 

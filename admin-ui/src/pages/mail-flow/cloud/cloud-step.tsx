@@ -8,9 +8,9 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CloudGuide, CloudServerRow } from '../../../api/types.ts';
 import { runs } from '../../../components/buttons.tsx';
+import { saveFile } from '../../../components/files.ts';
+import { Card } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { saveFile } from '../../../components/save-file.ts';
-import { Card } from '../../../components/surface.tsx';
 import { LongText, StatusBadge } from '../../../components/text.tsx';
 
 /** Query key of the cloud mail servers. */

@@ -2,11 +2,11 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { RelativeTime } from '../../../components/format.tsx';
+import { PageHeader, Surface } from '../../../components/layout.tsx';
+import { RowList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { RowList } from '../../../components/row-list.tsx';
-import { PageHeader, Surface } from '../../../components/surface.tsx';
 import { BodyText, Hint, LongText } from '../../../components/text.tsx';
-import { RelativeTime } from '../../../components/time.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { LimitsCard } from './limits-card.tsx';
 import { RulesCard } from './rules-card.tsx';

@@ -7,9 +7,9 @@ import type { ConnectionRulesState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { formatNumber } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
-import { formatNumber } from '../../../components/time.tsx';
 
 type Limit = ConnectionRulesState['limits'][number];
 type Change = Parameters<typeof api.door.setLimits.mutate>[0]['limits'];

@@ -9,8 +9,8 @@ import type { ConnectionRule, ConnectionRulesState, RulesCheck } from '../../../
 import { useCan } from '../../../auth/use-session.ts';
 import { ActionButton, RowButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { EmptyState, Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { EmptyState, Surface } from '../../../components/surface.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';

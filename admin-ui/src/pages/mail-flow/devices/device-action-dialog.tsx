@@ -6,9 +6,9 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DeviceRow } from '../../../api/types.ts';
 import { Dialog } from '../../../components/dialog.tsx';
+import { fileAsBase64, saveFile } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { fileAsBase64, saveFile } from '../../../components/save-file.ts';
-import { RevealedSecret } from '../../../components/shown-password.tsx';
+import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 

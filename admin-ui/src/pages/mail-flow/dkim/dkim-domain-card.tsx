@@ -5,10 +5,10 @@ import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { CopyTextButton, RowButton, runs, SubtleButton } from '../../../components/buttons.tsx';
+import { formatDate } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { Surface } from '../../../components/surface.tsx';
 import { BodyText, Hint, MonoText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
-import { formatDate } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
 interface CardProps {

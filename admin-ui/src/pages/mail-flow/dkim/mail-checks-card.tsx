@@ -6,7 +6,7 @@ import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Card } from '../../../components/surface.tsx';
+import { Card } from '../../../components/layout.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 

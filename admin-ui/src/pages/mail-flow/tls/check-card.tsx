@@ -5,8 +5,8 @@ import { api } from '../../../api/client.ts';
 import type { HostTls, TlsCheck } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
+import { Card } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { Card } from '../../../components/surface.tsx';
 import {
   BodyText,
   Caption,

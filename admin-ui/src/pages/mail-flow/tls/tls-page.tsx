@@ -5,11 +5,11 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TlsResults } from '../../../api/types.ts';
+import { formatNumber } from '../../../components/format.tsx';
+import { EmptyState, PageHeader, Surface } from '../../../components/layout.tsx';
+import { RowList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { RowList } from '../../../components/row-list.tsx';
-import { EmptyState, PageHeader, Surface } from '../../../components/surface.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { formatNumber } from '../../../components/time.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { CheckCard } from './check-card.tsx';
 

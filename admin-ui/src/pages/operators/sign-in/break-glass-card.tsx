@@ -8,11 +8,11 @@ import { useCan, useSession } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { formatDateTime } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { RevealedSecret } from '../../../components/shown-password.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText, StatusBadge } from '../../../components/text.tsx';
-import { formatDateTime } from '../../../components/time.tsx';
 import type { SignInState } from './sign-in-state.ts';
 
 export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state: SignInState }) {

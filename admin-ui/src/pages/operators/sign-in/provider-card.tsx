@@ -8,10 +8,10 @@ import { ALL_QUERIES } from '../../../api/query-client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Surface } from '../../../components/surface.tsx';
+import { Surface } from '../../../components/layout.tsx';
 import { BodyText, Caption } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { ROLES, rolesQuery } from '../own-roles.ts';
+import { ROLES, rolesQuery } from '../roles.ts';
 import type { SignInState } from './sign-in-state.ts';
 
 type Provider = NonNullable<SignInState['provider']>;

@@ -9,7 +9,7 @@ import {
   OptionSelect,
   VerifyFields,
   withOptional,
-} from './small-fields.tsx';
+} from './shared-fields.tsx';
 
 interface ActionFieldsProps {
   readonly action: Action;

@@ -6,11 +6,11 @@ import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '../../../api/types.ts';
 import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
-import { Card } from '../../../components/surface.tsx';
+import { Card } from '../../../components/layout.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { useConditionKinds } from './condition-kinds.ts';
-import { withOptional } from './small-fields.tsx';
+import { withOptional } from './shared-fields.tsx';
 
 type Commands = RuleSet['commands'];
 const WORD = /^[a-z][a-z0-9_]*$/; // The rule language's own rule for the word.

@@ -1,7 +1,7 @@
 /** What a condition asks for: the field that fits its kind. */
 import { Group, NativeSelect, TagsInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { NumberField } from '../../../components/number-field.tsx';
+import { NumberField } from '../../../components/fields.tsx';
 import { splitList } from '../../../components/use-form.ts';
 import { type ConditionField, conditionText, type SingleKind } from './condition-kinds.ts';
 import {
@@ -11,7 +11,7 @@ import {
   GroupValue,
 } from './directory-value.tsx';
 import { useListNames } from './rule-set-names.ts';
-import { withOptional } from './small-fields.tsx';
+import { withOptional } from './shared-fields.tsx';
 import { type Time, TimeValue } from './time-value.tsx';
 
 interface ConditionValueProps {

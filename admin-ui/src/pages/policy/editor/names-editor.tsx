@@ -5,10 +5,10 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
-import { Card } from '../../../components/surface.tsx';
+import { Card } from '../../../components/layout.tsx';
 import { Hint, Problems } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { withOptional } from './small-fields.tsx';
+import { withOptional } from './shared-fields.tsx';
 
 type Named = Readonly<Record<string, readonly string[]>>;
 

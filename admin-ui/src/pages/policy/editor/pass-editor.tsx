@@ -6,7 +6,7 @@ import type { Action, Pass } from '../../../api/types.ts';
 import { IconButton, SubtleButton } from '../../../components/buttons.tsx';
 import { RowTitle } from '../../../components/text.tsx';
 import { ActionFields } from './action-fields.tsx';
-import { withOptional } from './small-fields.tsx';
+import { withOptional } from './shared-fields.tsx';
 
 interface PassEditorProps {
   readonly pass: Pass;

@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
 import { BodyText, LongText, Problems } from '../../../components/text.tsx';
 import { useConditionKinds } from './condition-kinds.ts';
-import { conditionWords, passWords } from './rule-words.ts';
+import { conditionWords, passWords } from './describe-rule.ts';
 
 interface RuleCardProps {
   readonly rule: Rule;

@@ -13,7 +13,7 @@ import { NamesEditor } from './names-editor.tsx';
 import { RuleCard } from './rule-card.tsx';
 import { RuleEditor } from './rule-editor.tsx';
 import { RuleSetNamesProvider } from './rule-set-names.ts';
-import { MeetingChoice, RuleSetSwitch, WeakCiphersEditor, WinmailChoice } from './rule-set-switch.tsx';
+import { MeetingChoice, RuleSetSwitch, WeakCiphersEditor, WinmailChoice } from './rule-set-options.tsx';
 
 interface RuleSetCardsProps {
   readonly book: RuleSet;

@@ -3,11 +3,11 @@ import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { formatDateTime } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
+import { RowList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { formatDateTime } from '../../../components/time.tsx';
 import { AlarmLink, alarmWords } from './alert-words.tsx';
 
 type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];

@@ -2,9 +2,9 @@
 import { FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { RadioGroupField } from '../../../components/fields.tsx';
+import { fileAsBase64 } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RadioGroupField } from '../../../components/number-field.tsx';
-import { fileAsBase64 } from '../../../components/save-file.ts';
 import { useForm } from '../../../components/use-form.ts';
 import type { Channel } from './channel-row.tsx';
 

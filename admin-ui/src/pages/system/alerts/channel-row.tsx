@@ -4,9 +4,9 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
+import { formatDateTime } from '../../../components/format.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { formatDateTime } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
 export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];

@@ -4,11 +4,11 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { RowButton } from '../../../components/buttons.tsx';
+import { formatBytes, formatDateTime } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
+import { RowList } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { RowList } from '../../../components/row-list.tsx';
-import { Surface } from '../../../components/surface.tsx';
 import { BodyText, Hint, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
-import { formatBytes, formatDateTime } from '../../../components/time.tsx';
 import { detailOf } from './backup-status.tsx';
 import type { BackupRun } from './use-backups.ts';
 

@@ -2,11 +2,11 @@
 import { Progress, Stack, Text } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
+import { formatBytes, formatDateTime, RelativeTime } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Surface } from '../../../components/surface.tsx';
 import { BodyText, Hint, StatusBadge } from '../../../components/text.tsx';
-import { formatBytes, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import { type BackupRun, type BackupState, useBackups } from './use-backups.ts';
 
 /** What the test has found, or why the backup failed. */

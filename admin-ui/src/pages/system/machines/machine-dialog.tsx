@@ -3,7 +3,7 @@ import { NativeSelect } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDuration } from '../../../components/time.tsx';
+import { formatDuration } from '../../../components/format.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];

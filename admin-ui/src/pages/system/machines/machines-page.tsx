@@ -7,11 +7,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { formatBytes, formatDateTime, RelativeTime } from '../../../components/format.tsx';
+import { Card, PageHeader, Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Card, PageHeader, Surface } from '../../../components/surface.tsx';
 import { BodyText, Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { formatBytes, formatDateTime, RelativeTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { type MachineAct, MachineDialog } from './machine-dialog.tsx';
 

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDuration } from '../../../components/time.tsx';
+import { formatDuration } from '../../../components/format.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 export type NetworkView = Awaited<ReturnType<typeof api.network.view.query>>;

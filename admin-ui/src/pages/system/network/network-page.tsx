@@ -6,11 +6,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { runs, SecondaryButton } from '../../../components/buttons.tsx';
+import { formatDateTime } from '../../../components/format.tsx';
+import { Card, PageHeader } from '../../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Card, PageHeader } from '../../../components/surface.tsx';
 import { BodyText, LongText, StatusBadge } from '../../../components/text.tsx';
-import { formatDateTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import { type LinkState, NetworkDialog, type NetworkView } from './network-dialog.tsx';
 

@@ -2,8 +2,8 @@
 import { Checkbox, FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { fileAsBase64 } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { fileAsBase64 } from '../../../components/save-file.ts';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
 

@@ -6,11 +6,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { formatDate, formatDateTime } from '../../../components/format.tsx';
+import { Card, PageHeader } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Card, PageHeader } from '../../../components/surface.tsx';
 import { BodyText, LongText, StatusBadge } from '../../../components/text.tsx';
-import { formatDate, formatDateTime } from '../../../components/time.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
 import {
   type CertificateMethod,

@@ -6,15 +6,15 @@ import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ActionButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { PageHeader, Surface } from '../../../components/layout.tsx';
+import { RowList } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { RowList } from '../../../components/row-list.tsx';
-import { PageHeader, Surface } from '../../../components/surface.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { SystemTabs } from '../system-tabs.tsx';
-import { RestartNotice, SettingsDifference } from './restart-notice.tsx';
+import { RestartNotice, SettingsDifference } from './settings-change.tsx';
 import { type SettingsEntry, type SettingsState, useFollowChange, useSettings } from './use-settings.ts';
 
 const PROCEDURES = { network: 'settings.changeNetwork', system: 'settings.changeSystem' } as const;

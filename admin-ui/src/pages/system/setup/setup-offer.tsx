@@ -4,9 +4,9 @@ import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { runs } from '../../../components/buttons.tsx';
+import { Surface } from '../../../components/layout.tsx';
 import { ButtonLink } from '../../../components/links.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { Surface } from '../../../components/surface.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { useSetup } from './use-setup.ts';
 

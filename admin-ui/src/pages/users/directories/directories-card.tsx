@@ -9,15 +9,15 @@ import type { DirectoryRow, DirectorySettings } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { Card } from '../../../components/layout.tsx';
+import { RowList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { RowList } from '../../../components/row-list.tsx';
-import { Card } from '../../../components/surface.tsx';
 import { Hint } from '../../../components/text.tsx';
-import { DifferenceDialog } from './difference-dialog.tsx';
 import { DirectoryDialog } from './directory-dialog.tsx';
 import { DirectoryItem, stateOf } from './directory-row.tsx';
 import { newDirectory } from './new-directory.ts';
 import { OneTimeImportDialog } from './one-time-import-dialog.tsx';
+import { DifferenceDialog } from './sync-dialog.tsx';
 
 export function DirectoriesCard() {
   const { t } = useTranslation();

@@ -11,7 +11,6 @@ import { StackForm } from '../../../components/forms.tsx';
 import { RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
-import { isServer } from './new-directory.ts';
 import {
   BindStep,
   CertificatesStep,
@@ -20,7 +19,8 @@ import {
   SeatsStep,
   ServerStep,
   UsersStep,
-} from './server-steps.tsx';
+} from './directory-steps.tsx';
+import { isServer } from './new-directory.ts';
 import { TestResult } from './test-result.tsx';
 
 interface DirectoryDialogProps {

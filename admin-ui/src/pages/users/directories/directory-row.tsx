@@ -5,8 +5,8 @@ import { useTranslation } from 'react-i18next';
 import type { DirectoryRow, HaltReason } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SubtleButton } from '../../../components/buttons.tsx';
+import { RelativeTime } from '../../../components/format.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
-import { RelativeTime } from '../../../components/time.tsx';
 
 interface DirectoryItemProps {
   readonly row: DirectoryRow;

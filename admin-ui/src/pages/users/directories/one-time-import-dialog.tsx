@@ -3,15 +3,15 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
+import { RadioGroupField } from '../../../components/fields.tsx';
 import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RadioGroupField } from '../../../components/number-field.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { Published } from './difference-dialog.tsx';
+import { BindStep, ServerStep, type StepProps, UsersStep } from './directory-steps.tsx';
 import { ImportListDialog } from './import-list-dialog.tsx';
 import { SampleList } from './import-preview.tsx';
 import { isServer, newDirectory } from './new-directory.ts';
-import { BindStep, ServerStep, type StepProps, UsersStep } from './server-steps.tsx';
+import { Published } from './sync-dialog.tsx';
 
 const AIMS = ['people', 'groups', 'certificates', 'outlook'] as const;
 type Aim = (typeof AIMS)[number];

@@ -3,7 +3,7 @@ import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '../../../api/types.ts';
-import { NumberField } from '../../../components/number-field.tsx';
+import { NumberField } from '../../../components/fields.tsx';
 import { splitList } from '../../../components/use-form.ts';
 
 type KeyKind = 'smime' | 'openpgp';

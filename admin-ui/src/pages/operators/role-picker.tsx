@@ -2,7 +2,7 @@
 import { Checkbox, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { permissionText, ROLES, rolesQuery } from './own-roles.ts';
+import { permissionText, ROLES, rolesQuery } from './roles.ts';
 
 /** As the procedures take them. */
 export const splitRoles = (names: readonly string[]) => ({

@@ -7,8 +7,8 @@ import type { RecipientTrace } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { formatDateTime } from '../../components/format.tsx';
 import { StatusBadge } from '../../components/text.tsx';
-import { formatDateTime } from '../../components/time.tsx';
 
 interface InMailboxProps {
   readonly spoolId: string;

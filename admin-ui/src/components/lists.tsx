@@ -5,13 +5,13 @@ import { IconSearchOff } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { fetchAllPages } from './all-pages.ts';
 import { ExportButton } from './export-button.tsx';
+import { fetchAllPages } from './fetch-pages.ts';
+import { SearchField, SortSelect } from './fields.tsx';
+import { EmptyState, Surface } from './layout.tsx';
 import { applyView, type Column, type ListView, textOf } from './list-view.ts';
-import { SearchField, SortSelect } from './number-field.tsx';
 import { Pager } from './pager.tsx';
 import { QueryResult } from './query-result.tsx';
-import { EmptyState, Surface } from './surface.tsx';
 import { Caption } from './text.tsx';
 
 const PAGE_ROWS = 25;

@@ -8,9 +8,9 @@ import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { Card } from '../../../components/layout.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { RevealedSecret } from '../../../components/shown-password.tsx';
-import { Card } from '../../../components/surface.tsx';
+import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { CLOUD_KEY } from './cloud-step.tsx';
 

@@ -2,9 +2,9 @@
 
 import { Button, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { PageHeader } from '../components/layout.tsx';
 import { ButtonLink } from '../components/links.tsx';
 import { Notice } from '../components/notice.tsx';
-import { PageHeader } from '../components/surface.tsx';
 
 /** An address that leads nowhere. */
 export function NotFound() {

@@ -4,9 +4,9 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { CopyTextButton } from '../../../components/buttons.tsx';
+import { formatDate } from '../../../components/format.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { BodyText, LongText } from '../../../components/text.tsx';
-import { formatDate } from '../../../components/time.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { CLOUD_KEY, CloudStep, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
 

@@ -1,8 +1,8 @@
 /** The policy demands a second factor, and this operator has none: nothing else comes first. */
 import { Button, Center, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { PageHeader } from '../components/surface.tsx';
-import { OwnFactors } from './own-factors.tsx';
+import { PageHeader } from '../components/layout.tsx';
+import { OwnFactors } from './two-factor-settings.tsx';
 import { useSignOut } from './use-session.ts';
 
 export default function SetUpFactorPage({ onSetUp }: { onSetUp(): void }) {

@@ -7,10 +7,10 @@ import type { OperatorRow } from '../../api/types.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { OrganisationSelect } from '../../components/organisation-choice.tsx';
-import { RevealedSecret } from '../../components/shown-password.tsx';
+import { OrganisationSelect } from '../../components/organisation-select.tsx';
+import { RevealedSecret } from '../../components/revealed-secret.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { RolePicker, splitRoles } from './role-choice.tsx';
+import { RolePicker, splitRoles } from './role-picker.tsx';
 
 export interface OperatorChange {
   readonly kind: 'roles' | 'scope' | 'password' | 'enabled';

@@ -6,11 +6,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { formatDateTime } from '../../components/format.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { RevealedSecret } from '../../components/shown-password.tsx';
+import { RevealedSecret } from '../../components/revealed-secret.tsx';
 import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { formatDateTime } from '../../components/time.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 interface PasswordDialogProps {

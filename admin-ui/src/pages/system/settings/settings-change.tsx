@@ -2,9 +2,9 @@
 
 import { SimpleGrid, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { formatDateTime } from '../../../components/format.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
-import { formatDateTime } from '../../../components/time.tsx';
 import type { SettingsState } from './use-settings.ts';
 
 /** How the last change of the settings goes, or why it was undone. */

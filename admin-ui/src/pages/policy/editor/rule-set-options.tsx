@@ -2,7 +2,7 @@
 import { Checkbox, Group, NativeSelect, Radio, Stack, Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '../../../api/types.ts';
-import { Card, Surface } from '../../../components/surface.tsx';
+import { Card, Surface } from '../../../components/layout.tsx';
 import { Hint } from '../../../components/text.tsx';
 
 interface RuleSetSwitchProps {

@@ -7,11 +7,11 @@ import { api } from '../../api/client.ts';
 import type { MailboxMail, MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { runs } from '../../components/buttons.tsx';
+import { formatBytes } from '../../components/format.tsx';
+import { Card } from '../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Card } from '../../components/surface.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatBytes } from '../../components/time.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { SIGNATURE_TONES } from '../messages/verdict-card.tsx';
 

@@ -1,8 +1,8 @@
 /** Two lines of a mail in a list: its sender and how long ago it was, and to whom it goes. */
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { RowTime } from './format.tsx';
 import { BodyText, RowTitle } from './text.tsx';
-import { RowTime } from './time.tsx';
 
 interface FromToProps {
   /** Empty or null: a mail without one. */

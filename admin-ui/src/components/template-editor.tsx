@@ -5,8 +5,8 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import type { MailLanguage } from '../api/types.ts';
+import { Surface } from './layout.tsx';
 import { QueryResult } from './query-result.tsx';
-import { Surface } from './surface.tsx';
 
 const ALL = '*';
 

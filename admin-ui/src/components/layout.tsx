@@ -10,8 +10,8 @@ import {
 } from '@mantine/core';
 import { type ReactNode, useEffect, useId } from 'react';
 import { focusHeading } from './focus.ts';
+import { formatNumber } from './format.tsx';
 import { Hint } from './text.tsx';
-import { formatNumber } from './time.tsx';
 
 interface SurfaceProps {
   readonly title?: string;

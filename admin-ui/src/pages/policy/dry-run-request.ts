@@ -2,7 +2,7 @@
 import { api } from '../../api/client.ts';
 import { TextError } from '../../api/error-text.ts';
 import type { DryRunDecision } from '../../api/types.ts';
-import { fileAsBase64 } from '../../components/save-file.ts';
+import { fileAsBase64 } from '../../components/files.ts';
 import { splitList } from '../../components/use-form.ts';
 
 export interface TestMessage {

@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { AT, addressAt } from '../api/past.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { StackForm } from '../components/forms.tsx';
-import { MomentFields } from '../components/moment-fields.tsx';
+import { MomentFields } from '../components/point-in-time-fields.tsx';
 import { BodyText } from '../components/text.tsx';
 
 export default function MomentDialog({ onClose }: { onClose(): void }) {

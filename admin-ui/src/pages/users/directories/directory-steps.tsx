@@ -10,7 +10,7 @@ import {
   RadioGroupField,
   StartTlsField,
   TrustedCaField,
-} from '../../../components/number-field.tsx';
+} from '../../../components/fields.tsx';
 import type { Form } from '../../../components/use-form.ts';
 import { hostOf, isServer, serverOf } from './new-directory.ts';
 
