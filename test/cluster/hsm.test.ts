@@ -13,7 +13,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-types.ts';
-import type { KeyHomeRow } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
 import { hsmClient } from '#node/pki/hsm/client.ts';
 import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
@@ -85,7 +85,7 @@ after(async () => {
 
 const soon = (holds: () => Promise<boolean> | boolean): Promise<void> =>
   until(holds, WITHIN_MS, () => cluster.output());
-const home = ({ gateway }: Site) => gateway.admin.query<KeyHomeRow>('keyHome.status');
+const home = ({ gateway }: Site) => gateway.admin.query<MasterKeyStatus>('keyHome.status');
 const residents = ({ gateway }: Site) => gateway.admin.query<ResidentKeys>('residentKeys.read');
 const hsm = ({ gateway }: Site, ...words: string[]) => cli(gateway.settingsFile, 'hsm', ...words);
 
@@ -113,7 +113,7 @@ async function keysOf({ gateway: { layout } }: Site) {
   }
 }
 
-async function movesWithMail(word: 'move-in' | 'move-out', to: KeyHomeRow['home']): Promise<void> {
+async function movesWithMail(word: 'move-in' | 'move-out', to: MasterKeyStatus['home']): Promise<void> {
   const moved = async (): Promise<void> => {
     await succeeds(hsm(second, word, '--reason', reason));
     for (const site of [first, second]) await soon(async () => (await home(site)).home === to);

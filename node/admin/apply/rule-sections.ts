@@ -6,8 +6,8 @@ import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-types.ts';
 import type {
-  DoorChanged,
-  DoorState,
+  ConnectionRulesChangeResult,
+  ConnectionRulesState,
 } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
 import type { RuleBookState } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { RuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
@@ -100,9 +100,9 @@ export const organisationRuleBooksSection: Section = {
   },
 };
 
-const doorOf = (gateway: Gateway) => gateway.query<DoorState>('door.state');
+const doorOf = (gateway: Gateway) => gateway.query<ConnectionRulesState>('door.state');
 
-function objections({ problems, missed }: DoorChanged): string[] {
+function objections({ problems, missed }: ConnectionRulesChangeResult): string[] {
   const force = 'To set these rules anyway: sealgate door set --anyway';
   return [
     ...problems.map(({ message }) => message),
@@ -130,7 +130,7 @@ export const connectionRulesSection: Section = {
     refuseLoss(planning, path, rules, read.rules);
     const set = async (reason: string, dryRun: boolean): Promise<string[]> =>
       objections(
-        await gateway.change<DoorChanged>('door.setRules', {
+        await gateway.change<ConnectionRulesChangeResult>('door.setRules', {
           source: JSON.stringify(given),
           version,
           dryRun,

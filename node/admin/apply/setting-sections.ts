@@ -12,7 +12,7 @@ import { type PdfPolicy, pdfPolicyDecider, pdfPolicySchema } from '#domain/partn
 import { type WebmailPolicy, webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import type { CertificateProfile } from '#domain/pki/certificates/certificate-profile.ts';
 import type { Seats } from '#domain/users/seats.ts';
-import type { DoorState } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import type { ConnectionRulesState } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
 import type { ProfileRow } from '#node/admin/features/pki/authorities/issuance-types.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
@@ -135,7 +135,9 @@ const mailChecks = setting<MailChecks>({
   present: async (gateway) => (await gateway.query<{ checks: MailChecks }>('dkim.state')).checks,
   async check({ listeners, sealer }, planning, path) {
     if (sealer !== null) ownDomain(planning, sealer, [...path, 'sealer']);
-    const known = (await planning.gateway.query<DoorState>('door.state')).listeners.map(({ name }) => name);
+    const known = (await planning.gateway.query<ConnectionRulesState>('door.state')).listeners.map(
+      ({ name }) => name,
+    );
     for (const name of listeners === 'all' ? [] : listeners)
       if (!known.includes(name))
         planning.problem([...path, 'listeners'], `'${name}' is none of ${known.join(', ')}`);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { exportLog } from '#node/admin/audit/export-log.ts';
 import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import type { AuditReport } from '#node/admin/audit/verify-export.ts';
-import type { AuditPort, AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
+import type { AuditRow, AuditService } from '#node/admin/features/audit/log/audit-types.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { withLedger } from './audit-history.ts';
@@ -23,7 +23,7 @@ import { momentOrAge } from './written-time.ts';
 
 const ROWS = 100;
 
-type EventsPage = Awaited<ReturnType<AuditPort['events']>>;
+type EventsPage = Awaited<ReturnType<AuditService['events']>>;
 
 export const auditList: Command = {
   usage: 'audit [--search TEXT] [--actor TEXT] [--kind EVENT] [--from TIME] [--to TIME] [--all]',

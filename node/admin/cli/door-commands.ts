@@ -1,9 +1,9 @@
 /** `sealgate door …`: who may connect and what they may say. */
 
 import type {
-  DoorAnswer,
-  DoorChanged,
-  DoorState,
+  ConnectionRulesChangeResult,
+  ConnectionRulesState,
+  ConnectionVerdict,
   LimitRow,
   MissedMails,
   RefusedRow,
@@ -26,7 +26,7 @@ export const doorShow: Command = {
   usage: 'door',
   does: 'prints the connection rules as YAML, for `door set`',
   async run({ admin, print }) {
-    const state = await admin.query<DoorState>('door.state');
+    const state = await admin.query<ConnectionRulesState>('door.state');
     print(state, [state.source.trimEnd() || '# no rules: whoever reaches a listener may connect']);
     return true;
   },
@@ -45,7 +45,7 @@ export const doorSet: Command = {
     const [file] = words;
     if (!file) throw new UsageError('a file is needed');
     const dryRun = options['dry-run'] === true;
-    const changed = await admin.change<DoorChanged>('door.setRules', {
+    const changed = await admin.change<ConnectionRulesChangeResult>('door.setRules', {
       source: readWrittenText(file).text,
       dryRun,
       anyway: options.anyway === true,
@@ -66,20 +66,20 @@ export const doorSet: Command = {
   },
 };
 
-const STEPS: Readonly<Record<DoorAnswer['steps'][number]['step'], string>> = {
+const STEPS: Readonly<Record<ConnectionVerdict['steps'][number]['step'], string>> = {
   connect: 'connection',
   encryption: 'encryption',
   sender: 'sender',
   recipient: 'recipient',
 };
-const CHECKS: Readonly<Record<DoorAnswer['dns'][number]['check'], string>> = {
+const CHECKS: Readonly<Record<ConnectionVerdict['dns'][number]['check'], string>> = {
   peerName: 'whether the address has a name that leads back to it',
   heloName: 'whether the name given with EHLO exists',
   senderDomain: "whether the sender's domain can receive mail",
   recipientDomain: "whether the recipient's domain can receive mail",
 };
 
-function answerLines({ listener, zone, rule, steps, dns }: DoorAnswer): string[] {
+function answerLines({ listener, zone, rule, steps, dns }: ConnectionVerdict): string[] {
   const name = rule ? `the rule "${rule.name}" decides` : 'no rule fits';
   return [
     `${listener} (${zone}): ${name}`,
@@ -101,7 +101,7 @@ export const doorExplain: Command = {
     const text = (name: string): string | undefined =>
       typeof options[name] === 'string' ? options[name] : undefined;
     const [port, file, from] = [text('port'), text('file'), text('from')];
-    const answers = await admin.change<readonly DoorAnswer[]>('door.explain', {
+    const answers = await admin.change<readonly ConnectionVerdict[]>('door.explain', {
       peer: needed(context, 'peer'),
       listener: text('listener'),
       localAddress: text('local'),
@@ -167,7 +167,7 @@ export const doorLimits: Command = {
   usage: 'door limits',
   does: 'the limits for all connections, and whether the log or sealgate.yaml says so',
   async run({ admin, print }) {
-    const { limits } = await admin.query<DoorState>('door.state');
+    const { limits } = await admin.query<ConnectionRulesState>('door.state');
     const cells = limits.map(({ name, value, from, inSettings }) => [
       name,
       valueText(value),
@@ -214,7 +214,7 @@ async function dnsChange(
     return [[check, then === 'default' ? 'off' : then] as const];
   });
   if (changes.length === 0) return undefined;
-  const { limits } = await admin.query<DoorState>('door.state');
+  const { limits } = await admin.query<ConnectionRulesState>('door.state');
   const now = limits.find(({ name }) => name === 'dns')?.value;
   return { ...(typeof now === 'object' ? now : {}), ...Object.fromEntries(changes) };
 }

@@ -1,7 +1,7 @@
 /** `sealgate hsm key`, `hsm trust`, `hsm trusted`, `hsm distrust`: which other tokens this one gives its sealing keys to. */
 import { createPublicKey } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import type { KeyHomeRow } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
 import { AddonError, ensureAddon } from '#node/pki/hsm/addon.ts';
 import { keyFingerprint, typedFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
@@ -81,7 +81,7 @@ export const hsmTrusted: Command = {
   does: 'the keys that this token gives its sealing keys to, and whose they are',
   async run(context) {
     const trusted = await askHsm(context, (port) => port.trustedKeys({}));
-    const home = await context.admin.query<KeyHomeRow>('keyHome.status').catch((error: unknown) => {
+    const home = await context.admin.query<MasterKeyStatus>('keyHome.status').catch((error: unknown) => {
       if (error instanceof CommandFailed) return null;
       throw error;
     });

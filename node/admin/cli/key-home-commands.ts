@@ -1,6 +1,6 @@
 /** `sealgate hsm move-in`, `hsm move-out`: the cluster key into the security modules of the gateways, and back. */
 import { stderr, stdin } from 'node:process';
-import type { KeyHomeRow } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
 import { type Command, UsageError } from './command.ts';
 import { isConfirmed } from './is-confirmed.ts';
 
@@ -16,7 +16,7 @@ const PLAN = {
   ],
 } as const;
 
-export function missingLines({ missing }: KeyHomeRow): string[] {
+export function missingLines({ missing }: MasterKeyStatus): string[] {
   return missing.map(({ gateway, trust, lacks, givesKeyAway }) => {
     if (trust) return `on ${gateway}, for the token of ${trust.gateway}: sealgate hsm trust ${trust.key}`;
     if (givesKeyAway)
@@ -27,14 +27,14 @@ export function missingLines({ missing }: KeyHomeRow): string[] {
   });
 }
 
-export function surplusLines({ surplus }: KeyHomeRow): string[] {
+export function surplusLines({ surplus }: MasterKeyStatus): string[] {
   return surplus.map(
     ({ gateway, sha256 }) =>
       `on ${gateway}, whose token still trusts that of a removed gateway: sealgate hsm distrust ${sha256}`,
   );
 }
 
-export function stateLines({ home, move }: KeyHomeRow): string[] {
+export function stateLines({ home, move }: MasterKeyStatus): string[] {
   const where = home === 'token' ? 'in the security modules' : 'in files of the gateways';
   if (!move) return [`the cluster key lives ${where}`];
   const { progress, problem } = move;
@@ -51,7 +51,7 @@ const moving = (usage: string, does: string, to: 'token' | 'software'): Command 
   options: ['reason'],
   switches: ['dry-run'],
   async run({ admin, print, options }) {
-    const status = await admin.query<KeyHomeRow>('keyHome.status');
+    const status = await admin.query<MasterKeyStatus>('keyHome.status');
     const left = to === 'token' ? missingLines(status) : [];
     const isUnderWay = status.move?.to === to;
     if (isUnderWay || (status.home === to && !status.move)) {
@@ -71,7 +71,7 @@ const moving = (usage: string, does: string, to: 'token' | 'software'): Command 
     if (stdin.isTTY) stderr.write(`${PLAN[to].join('\n')}\n`);
     if (!(await isConfirmed('Go on?'))) return false;
     await admin.change('keyHome.move', { to, reason });
-    const begun = await admin.query<KeyHomeRow>('keyHome.status');
+    const begun = await admin.query<MasterKeyStatus>('keyHome.status');
     print(begun, [...stateLines(begun), 'See how far it is with the same command.']);
     return true;
   },

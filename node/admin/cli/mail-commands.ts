@@ -1,6 +1,6 @@
 /** `sealgate queue …`: mails that wait for their next server. */
 import type {
-  DomainActRequest,
+  DomainActionRequest,
   DomainActResult,
   QueuedEverywhere,
   QueuedRow,
@@ -104,7 +104,7 @@ async function listFitting(context: CommandContext): Promise<boolean> {
 /** For one mail, or with `--domain` for all that waits for somebody there. */
 async function act(
   context: CommandContext,
-  what: DomainActRequest['act'],
+  what: DomainActionRequest['act'],
   done: string,
   one: (queueId: string) => Promise<unknown>,
 ): Promise<boolean> {

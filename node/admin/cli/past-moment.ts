@@ -1,6 +1,6 @@
 /** `--at`: a command that shows log state shows it as it was at a past moment. */
 import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';
-import type { PastMoment, Slowly } from '#node/admin/features/audit/log/past-types.ts';
+import type { PastMoment, Pending } from '#node/admin/features/audit/log/past-types.ts';
 import type { AdminClient } from './admin-client.ts';
 import { timeText, UsageError } from './command.ts';
 import { writtenTime } from './written-time.ts';
@@ -34,7 +34,7 @@ export function momentOf(text: string): Moment {
 /** Waits until the gateway has read its log that far. What it says goes to the standard error, so `--json` stays JSON. */
 export async function reachMoment(admin: AdminClient, moment: Moment): Promise<PastMoment> {
   for (;;) {
-    const found = await admin.query<Slowly<PastMoment>>('audit.moment', { at: momentText(moment) });
+    const found = await admin.query<Pending<PastMoment>>('audit.moment', { at: momentText(moment) });
     if (found.state === 'ready') {
       console.error(`As it was at ${timeText(found.atMs)} UTC, position ${found.position} of the log:`);
       return found;

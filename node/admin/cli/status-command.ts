@@ -1,7 +1,7 @@
 /** `sealgate status`: what runs, what waits, what is wrong and what to do. */
 
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { KeyHomeRow } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, table } from './command.ts';
@@ -26,7 +26,7 @@ function notKnown(error: unknown): null {
   throw error;
 }
 
-function keyHomeLines(keyHome: KeyHomeRow): string[] {
+function keyHomeLines(keyHome: MasterKeyStatus): string[] {
   const isMissed = keyHome.home === 'token' || keyHome.move?.to === 'token';
   return [...stateLines(keyHome), ...(isMissed ? missingLines(keyHome) : []), ...surplusLines(keyHome)].map(
     (line) => `key    ${line}`,
@@ -40,7 +40,7 @@ export const statusCommand: Command = {
     const overview = await admin.query<Overview>('status.overview');
     const { status, alarms } = overview;
     // It stands in the log; the rest of the status is needed most when that is away.
-    const keyHome = status.log && (await admin.query<KeyHomeRow>('keyHome.status').catch(notKnown));
+    const keyHome = status.log && (await admin.query<MasterKeyStatus>('keyHome.status').catch(notKnown));
     const log = status.log
       ? `position ${status.log.head}, ${status.log.writable ? 'accepts changes' : status.log.reason}`
       : 'not reached';

@@ -19,7 +19,7 @@ function isPagePath(url: string): boolean {
   return !path.startsWith('/trpc') && !/\.[a-z0-9]{1,8}$/i.test(path);
 }
 
-export async function servePage(app: FastifyInstance, root: string, tls: boolean): Promise<void> {
+export async function serveAdminUi(app: FastifyInstance, root: string, tls: boolean): Promise<void> {
   const startPage = join(root, START_PAGE);
   const html = existsSync(startPage) ? readFileSync(startPage, 'utf8') : null;
 

@@ -11,14 +11,14 @@ import type { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { flowMetrics } from '#node/admin/features/monitoring/metrics/flow-metrics.ts';
 import { isReady } from '#node/admin/features/monitoring/status/alarms.ts';
-import type { GatewayStatus, StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import { CLUSTER_CONDITIONS } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
 export interface HealthSources {
-  readonly status: StatusPort;
+  readonly status: StatusService;
   readonly flow: Pick<FlowTally, 'totals'>;
   readonly signIn: SignIn;
   /** True when the request carries a session, or came over the machine's own socket. */
@@ -64,7 +64,7 @@ export function serveHealth(app: FastifyInstance, sources: HealthSources): void 
   });
 }
 
-async function statusOrNull(port: StatusPort): Promise<GatewayStatus | null> {
+async function statusOrNull(port: StatusService): Promise<GatewayStatus | null> {
   try {
     return await port.status();
   } catch (error) {
@@ -135,7 +135,7 @@ function concernGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void
     'When the newest tested backup was begun; 0: none',
   );
   return (status) => {
-    for (const one of [alarms, ends]) one.reset();
+    for (const item of [alarms, ends]) item.reset();
     if (status === null) return;
     backup.set(Math.floor((status.backupAtMs ?? 0) / 1000));
     for (const { code, severity } of toldAlarms(status, Date.now())) alarms.inc({ code, severity });
@@ -152,7 +152,7 @@ function webmailGauges(gauge: MakeGauge): (webmail: GatewayStatus['webmail']) =>
   const waiting = gauge('webmail_mails_waiting', 'Mails that no webmail server has taken yet');
   const refused = gauge('webmail_answers_refused', 'What partners have written, and could not be taken');
   return (webmail) => {
-    for (const one of [up, free, items]) one.reset();
+    for (const item of [up, free, items]) item.reset();
     waiting.set(webmail?.mails ?? 0);
     refused.set(webmail?.refusedPosts ?? 0);
     for (const { name, problem, counts } of webmail?.servers ?? []) {
@@ -175,7 +175,7 @@ function clusterGauges(gauge: MakeGauge): (cluster: ClusterGlance | null) => voi
     'member',
   ]);
   return (cluster) => {
-    for (const one of [condition, generation, up, behind]) one.reset();
+    for (const item of [condition, generation, up, behind]) item.reset();
     if (cluster === null) return;
     for (const word of CLUSTER_CONDITIONS)
       condition.set({ condition: word }, Number(word === cluster.condition));

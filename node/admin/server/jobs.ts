@@ -1,33 +1,33 @@
 /** The background jobs of the admin server. A job that must run on one gateway only asks the cluster for leadership. */
 import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts';
-import { stampLook } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
-import { digestLook } from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
+import { digestJob } from '#node/admin/features/mail/queue/quarantine-digest.ts';
 import { hsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { publishDue } from '#node/admin/features/policy/rules/publish-when-due.ts';
-import { recordNotedActs } from '#node/admin/features/system/host/action-record.ts';
-import { applianceKeeper, undoneRecorder } from '#node/admin/features/system/network/network-service.ts';
+import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
+import { applianceKeeper, rollbackRecorder } from '#node/admin/features/system/network/network-service.ts';
 import { renewDue } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
-import { directoriesLook } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import type { PortSources } from './services.ts';
+import type { ServerDeps } from './services.ts';
 
 /** For cheap jobs that an operator may be waiting for. Work that shutdown cuts off is resumed after the next start. */
 const PROMPTLY = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true };
 
-export function adminJobs(deps: PortSources, upgrades: Pick<Upgrades, 'look'>): Job[] {
+export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'look'>): Job[] {
   const { ledger, keys, models, validate, nowMs, cluster, settings } = deps;
   const judge = certificateJudge(models, validate, nowMs);
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   const leader = (job: string) => () => cluster.leads(job);
   return [
-    { name: 'record system actions', ...PROMPTLY, run: () => recordNotedActs(deps) },
-    { name: 'record network rollbacks', ...PROMPTLY, run: undoneRecorder(deps, applianceKeeper()) },
+    { name: 'record system actions', ...PROMPTLY, run: () => recordPendingActions(deps) },
+    { name: 'record network rollbacks', ...PROMPTLY, run: rollbackRecorder(deps, applianceKeeper()) },
     { name: 'renew ACME certificates', ...PROMPTLY, run: (signal) => renewDue(deps, signal) },
     { name: 'continue the upgrade', ...PROMPTLY, run: upgrades.look },
     {
@@ -40,7 +40,7 @@ export function adminJobs(deps: PortSources, upgrades: Pick<Upgrades, 'look'>): 
       name: 'time-stamp the event log',
       intervalMs: 2 * SECOND_MS,
       runAtStart: true,
-      run: stampLook({ ...deps, judge }, leader('checkpoint-stamps')),
+      run: checkpointStampJob({ ...deps, judge }, leader('checkpoint-stamps')),
     },
     {
       name: 'finish erasures',
@@ -57,14 +57,14 @@ export function adminJobs(deps: PortSources, upgrades: Pick<Upgrades, 'look'>): 
     {
       name: 'synchronise directories',
       intervalMs: 20 * SECOND_MS,
-      run: directoriesLook({ ...deps, leads: leader('directories') }),
+      run: directorySyncJob({ ...deps, leads: leader('directories') }),
     },
     {
       name: 'send the quarantine digest',
       intervalMs: MINUTE_MS,
       runAtStart: true,
       detached: true,
-      run: digestLook(deps),
+      run: digestJob(deps),
     },
     {
       name: 'start scheduled backups',

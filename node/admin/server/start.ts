@@ -2,22 +2,22 @@
 
 import { clearJobFolder } from '#node/admin/backup/job-process.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
-import { sessionOutbox, shelfIn } from '#node/admin/features/access/operators/session-outbox.ts';
-import { heldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import { askingGateways } from '#node/admin/features/mail/messages/query-gateways.ts';
+import { outboxFile, sessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
+import { localTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import { gatewayQuerier } from '#node/admin/features/mail/messages/query-gateways.ts';
 import { serveTraces } from '#node/admin/features/mail/messages/serve-traces.ts';
-import { allWaiting } from '#node/admin/features/mail/queue/cluster-queue.ts';
-import { ownWaiting } from '#node/admin/features/mail/queue/local-queue.ts';
-import { answerWaiting } from '#node/admin/features/mail/queue/serve-queue.ts';
+import { clusterQueue } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { localQueue } from '#node/admin/features/mail/queue/local-queue.ts';
+import { serveQueueRequest } from '#node/admin/features/mail/queue/serve-queue.ts';
 import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alarm-mails.ts';
 import { alarmWatch } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
 import { alertsJob } from '#node/admin/features/monitoring/alerts/keep-watch.ts';
-import { heldRecords } from '#node/admin/features/policy/records/local-records.ts';
+import { localRecords } from '#node/admin/features/policy/records/local-records.ts';
 import { recordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { otherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { clusterClient } from '#node/cluster/administration/client.ts';
 import { othersClient } from '#node/cluster/peer/others-client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
@@ -39,7 +39,7 @@ import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { adminJobs } from './jobs.ts';
 import { startPublicServer } from './publications.ts';
-import { presentPorts } from './services.ts';
+import { createServices } from './services.ts';
 import { startWebServer } from './web-server.ts';
 
 export const start: StartProcess = async (context) => {
@@ -64,38 +64,38 @@ export const start: StartProcess = async (context) => {
       onError: (error) => log.error({ error: error.message }, 'trace not written'),
     }),
   );
-  const parts: PortParts = { ...context, ledger, keys, models, feed };
+  const deps: ServiceDeps = { ...context, ledger, keys, models, feed };
   const reader = shutdown.add(recordReader(layout));
   const held = shutdown.add(
-    await heldTraces(
+    await localTraces(
       layout,
       log,
-      heldRecords(reader, models),
+      localRecords(reader, models),
       (address) => models.people.domainOf(address) !== null,
       settings.protect.tracesKeptDays,
     ),
   );
   const gateways = shutdown.add(otherGateways(cluster));
-  const askTraces = askingGateways(held, others, gateways);
+  const askTraces = gatewayQuerier(held, others, gateways);
   const looks = shutdown.add(heldLooksClient(layout));
-  const waiting = ownWaiting({ ...parts, journal, looks, traces: held });
-  const queue = allWaiting(waiting, gateways, others.waiting);
-  const mailing = { ...parts, gateways, others, nowMs };
-  const watch = alarmWatch({ ...mailing, fetch, leads: () => cluster.leads('alarms') });
-  const backups = backupRunner({ ...parts, nowMs });
-  const reading = { ...parts, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
-  const outbox = shutdown.add(sessionOutbox(reading, shelfIn(layout)));
+  const waiting = localQueue({ ...deps, journal, looks, traces: held });
+  const queue = clusterQueue(waiting, gateways, others.waiting);
+  const mailDeps = { ...deps, gateways, others, nowMs };
+  const watch = alarmWatch({ ...mailDeps, fetch, leads: () => cluster.leads('alarms') });
+  const backups = backupRunner({ ...deps, nowMs });
+  const reading = { ...deps, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
+  const outbox = shutdown.add(sessionOutbox(reading, outboxFile(layout)));
   const sources = { ...reading, outbox, cluster, others, validate, journal, reader, askTraces, queue };
-  const { ports, trace, upgrading, within } = shutdown.add(presentPorts(sources));
+  const { services, trace, upgrading, within } = shutdown.add(createServices(sources));
   shutdown.add(
     await serveTraces(
       layout,
       held,
-      (asked) =>
-        ports.system.answer(asked) ??
-        upgrading.answer(asked) ??
-        answerAlarmMail(mailing, asked) ??
-        answerWaiting(waiting, asked),
+      (request) =>
+        services.system.answer(request) ??
+        upgrading.answer(request) ??
+        answerAlarmMail(mailDeps, request) ??
+        serveQueueRequest(waiting, request),
       log,
     ),
   );
@@ -105,7 +105,7 @@ export const start: StartProcess = async (context) => {
   const published = settings.publish ? await serveAnswers(layout, publicKeys(models, nowMs), log) : null;
   const server = await startWebServer(context, {
     signIn: sources,
-    ports,
+    services,
     trace,
     publications,
     within,
@@ -116,7 +116,7 @@ export const start: StartProcess = async (context) => {
   const first = await ensureFirstOperator(ledger, { mustChange: !settings.tryOut });
   if (first) console.log(`First sign-in: name ${first.name}, password ${first.password} (shown only now)`);
   clearJobFolder(layout.root);
-  const alerts = alertsJob(context, watch, ports.status, held.flow);
+  const alerts = alertsJob(context, watch, services.status, held.flow);
   const jobs = startJobs(log, [alerts, ...adminJobs(sources, upgrading)]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
   return shutdown;

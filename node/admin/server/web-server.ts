@@ -7,23 +7,23 @@ import type { Server as HttpsServer } from 'node:https';
 import { fileURLToPath } from 'node:url';
 import { fastifyTRPCPlugin } from '@trpc/server/adapters/fastify';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import type { SessionParts } from '#node/admin/features/access/operators/sessions.ts';
+import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
 import { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
-import type { Reach } from '#node/admin/features/access/organisations/scoped-services.ts';
+import type { ServiceView } from '#node/admin/features/access/organisations/scoped-services.ts';
 import { serveLogDownload } from '#node/admin/features/audit/log-export/log-download.ts';
-import type { AllTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
-import type { AdminContext, AdminPorts, Caller } from '#node/admin/server/api/context.ts';
+import type { AdminContext, AdminServices, Caller } from '#node/admin/server/api/context.ts';
 import {
   ANONYMOUS_BODY_BYTES_MAX,
   AT_HEADER,
   BODY_BYTES_MAX,
   CODE_HEADER,
   IDLE_HEADER,
-  refuseForged,
+  rejectForgedRequest,
   SYSTEM_USER_HEADER,
 } from '#node/admin/server/api/request-guard.ts';
-import { serveMachines } from '#node/admin/server/rest/rest-server.ts';
+import { serveRestApi } from '#node/admin/server/rest/rest-server.ts';
 import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
 import { type Publications, servePublications } from '#node/partners/key-server/lists/serve-publications.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
@@ -32,7 +32,7 @@ import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import { ownSocket } from '#node/platform/ipc/own-socket.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { ACCESS_RULES, adminRouter } from './admin-router.ts';
-import { servePage } from './admin-ui.ts';
+import { serveAdminUi } from './admin-ui.ts';
 import { serveHealth } from './health.ts';
 import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 
@@ -43,17 +43,17 @@ const PARAMETER_CHARS_MAX = 4_000; // The names of a batch of calls are one para
 
 const PAGE_ROOT = fileURLToPath(new URL('../../../admin-ui/dist', import.meta.url));
 
-export interface WebParts {
-  readonly ports: AdminPorts;
-  readonly trace: AllTraces;
+export interface WebDeps {
+  readonly services: AdminServices;
+  readonly trace: ClusterTraces;
   /** For the metrics. */
   readonly flow: Pick<FlowTally, 'totals'>;
-  readonly signIn: SessionParts;
+  readonly signIn: SessionDeps;
   readonly publications: Publications;
   /** Folder of the built page; the one of this tree by default. */
   readonly pageRoot?: string;
   /** What operators of one organisation reach. */
-  readonly within: (organisation: string) => Reach;
+  readonly within: (organisation: string) => ServiceView;
 }
 
 export interface WebServer {
@@ -84,25 +84,25 @@ interface Entrance {
   setToken(reply: FastifyReply, token: string | null): void;
 }
 
-export async function startWebServer(context: ProcessContext, parts: WebParts): Promise<WebServer> {
+export async function startWebServer(context: ProcessContext, deps: WebDeps): Promise<WebServer> {
   const { settings, layout, log } = context;
-  const signIn = new SignIn(parts.signIn, parts.ports.operators, ACCESS_RULES);
+  const signIn = new SignIn(deps.signIn, deps.services.operators, ACCESS_RULES);
   const { address, port, trustedProxies } = settings.web;
   const certificate = await listenerCertificate(context, 'web');
   const https = certificate.first && { ...certificate.first, minVersion: 'TLSv1.2' as const };
   const page = newApp(https, trustedProxies);
   const cookies = cookieEntrance(signIn, https !== null);
-  serveApi(page, cookies, signIn, context, parts);
-  serveTokenApi(page, cookies, signIn, context, parts);
-  servePublications(page, '/crl/*', parts.publications);
-  await servePage(page, parts.pageRoot ?? PAGE_ROOT, https !== null);
+  serveApi(page, cookies, signIn, context, deps);
+  serveTokenApi(page, cookies, signIn, context, deps);
+  servePublications(page, '/crl/*', deps.publications);
+  await serveAdminUi(page, deps.pageRoot ?? PAGE_ROOT, https !== null);
 
   const connections = new OpenConnections({ most: Infinity, perNetwork: Infinity });
   connections.admitThoseOf(page.server);
   page.addHook('preClose', async () => connections.end());
 
   const local = newApp(null, []);
-  serveApi(local, socketEntrance(signIn), signIn, context, parts);
+  serveApi(local, socketEntrance(signIn), signIn, context, deps);
   await local.ready();
   const socket = await ownSocket(layout.webSocket, {
     onConnection: (connection) => local.server.emit('connection', connection),
@@ -155,7 +155,7 @@ function serveApi(
   entrance: Entrance,
   signIn: SignIn,
   { log }: ProcessContext,
-  { ports, trace, flow, within }: WebParts,
+  { services, trace, flow, within }: WebDeps,
 ): void {
   app.addHook('onRequest', async (_request, reply) => {
     reply.headers(securityHeaders(entrance.tls, null));
@@ -165,13 +165,13 @@ function serveApi(
     if (status >= 500) log.error({ error: error.message, route: request.routeOptions.url }, 'request failed');
     return reply.code(status).send({ error: status >= 500 ? 'internal error' : error.message });
   });
-  serveLogDownload(app, ports.logExport);
+  serveLogDownload(app, services.logExport);
   serveHealth(app, {
-    status: ports.status,
+    status: services.status,
     flow,
     signIn,
     isSignedIn: async (request) =>
-      (await mayReadMetrics(ports, ACCESS_RULES, request.headers.authorization)) ||
+      (await mayReadMetrics(services, ACCESS_RULES, request.headers.authorization)) ||
       seesWholeGateway(await entrance.callerOf(request)),
   });
   app.register(async (api) => {
@@ -181,7 +181,7 @@ function serveApi(
     });
     api.addHook('onRequest', async (request, reply) => {
       reply.header('cache-control', 'no-store');
-      await refuseForged(request, reply, async () => (await entrance.callerOf(request)) !== null);
+      await rejectForgedRequest(request, reply, async () => (await entrance.callerOf(request)) !== null);
     });
     api.register(fastifyTRPCPlugin, {
       prefix: '/trpc',
@@ -198,7 +198,7 @@ function serveApi(
           const caller = await entrance.callerOf(req);
           const organisation = caller?.organisation ?? null;
           return {
-            ...(organisation === null ? { ports, trace } : within(organisation)),
+            ...(organisation === null ? { services, trace } : within(organisation)),
             access: ACCESS_RULES,
             signIn,
             log,
@@ -231,14 +231,14 @@ function serveTokenApi(
   entrance: Entrance,
   signIn: SignIn,
   { log }: ProcessContext,
-  { ports, trace, within }: WebParts,
+  { services, trace, within }: WebDeps,
 ): void {
-  serveMachines(app, {
-    ...{ access: ACCESS_RULES, ports, log },
+  serveRestApi(app, {
+    ...{ access: ACCESS_RULES, services, log },
     describe: async () => (await import('./describe-api.ts')).describeApi(),
     isSignedIn: async (request) => (await entrance.callerOf(request)) !== null,
     contextOf: (caller, { ip, headers }) => ({
-      ...(caller.organisation === null ? { ports, trace } : within(caller.organisation)),
+      ...(caller.organisation === null ? { services, trace } : within(caller.organisation)),
       ...{ access: ACCESS_RULES, signIn, log, caller, address: ip, token: null, setToken: () => {} },
       at: headers[AT_HEADER]?.toString(),
     }),

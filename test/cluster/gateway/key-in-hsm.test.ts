@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:f
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { KeyHomeRow } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import type { NamedRun } from '#projections/backups.ts';
 import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
@@ -27,7 +27,7 @@ after(async () => {
   soft?.remove();
 });
 
-const home = () => gateway.admin.query<KeyHomeRow>('keyHome.status');
+const home = () => gateway.admin.query<MasterKeyStatus>('keyHome.status');
 
 /** Whether these octets are in a file of the log and its vault. */
 function lies(octets: Buffer): boolean {

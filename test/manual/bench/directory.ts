@@ -1,7 +1,7 @@
 /** P32: a directory of 100,000 people, read from OpenLDAP with a seat for each: the first time, and again without a change. */
 import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
@@ -51,7 +51,7 @@ export async function bench(): Promise<BenchRow[]> {
       changeDirectory: () => assert.fail('nothing is written here'),
       searchDirectory: (asked: DirectorySearch) => searchDirectory(asked, allowedRanges(['127.0.0.0/8'])),
     };
-    const directories = directoriesPort({ ...stage.parts, fetch, readings: readings() });
+    const directories = directoriesService({ ...stage.parts, fetch, readings: readings() });
     const seats = { groups: [] };
     const settings = directorySchema.parse({ name: 'x', servers: [slapd.url], user: LDAP_ADMIN, seats });
     await directories.set({ settings }, stage.by('cli'));

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
@@ -57,7 +57,7 @@ export async function bench(): Promise<BenchRow[]> {
         changeDirectory: () => assert.fail('nothing is written here'),
         searchDirectory: (asked: DirectorySearch) => searchDirectory(as(asked), loopback),
       };
-      const directories = directoriesPort({ ...stage.parts, fetch, readings: readings() });
+      const directories = directoriesService({ ...stage.parts, fetch, readings: readings() });
       await directories.set({ settings }, stage.by('cli'));
       const started = performance.now();
       const { seats } = await directories.sync({ name: 'x', confirmed: true }, stage.by('cli'));

@@ -66,22 +66,34 @@ function valueSchema(walk: Walk, type: ts.Type, place: string, asNull = Is.Null 
   ]);
 }
 
+/** Generated clients use component names, so a renamed type keeps the name under which it was published. */
+const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
+  ConnectionRuleProblem: 'DoorProblem',
+  ConnectionRulesChangeResult: 'DoorChanged',
+  ConnectionRulesState: 'DoorState',
+  ConnectionVerdict: 'DoorAnswer',
+
+  DecisionSummary: 'Told',
+  MasterKeyStatus: 'KeyHomeRow',
+};
+
 function namedSchema(walk: Walk, type: ts.Type, place: string): Schema {
   const symbol = walk.names.get(type);
   if (symbol === undefined) {
     if (walk.inside.includes(type)) throw new Error(`${place} contains itself: give its type a name`);
     return formSchema({ ...walk, inside: [...walk.inside, type] }, type, place);
   }
-  const known = walk.named.get(symbol.name);
+  const name = PUBLISHED_NAMES[symbol.name] ?? symbol.name;
+  const known = walk.named.get(name);
   if (known === undefined) {
     const entry = { symbol, schema: {} };
-    walk.named.set(symbol.name, entry);
+    walk.named.set(name, entry);
     entry.schema = described(walk, symbol, formSchema({ ...walk, inside: [] }, type, place));
   } else if (known.symbol !== symbol) {
     const files = [known.symbol, symbol].map((one) => one.declarations?.[0]?.getSourceFile().fileName);
     throw new Error(`Answers have two types called ${symbol.name}: rename one (${files.join(', ')})`);
   }
-  return { $ref: `${COMPONENTS}${symbol.name}` };
+  return { $ref: `${COMPONENTS}${name}` };
 }
 
 function formSchema(walk: Walk, type: ts.Type, place: string): Schema {

@@ -10,10 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import {
-  keepStandingOrder,
-  standingOrder,
-} from '#node/admin/features/system/server-certificates/acme-order.ts';
+import { readAcmeOrder, saveAcmeOrder } from '#node/admin/features/system/server-certificates/acme-order.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
@@ -129,14 +126,14 @@ describe('the certificate of a page', () => {
     await sealgate('acme', 'portal', ...wish, '--port', `${ports.challenge}`);
     await when(async () => /Pebble/.test((await shown(ports.portal))?.issuer ?? ''));
     const first = (await shown(ports.portal))!;
-    const order = standingOrder(gateway.layout, 'portal')!;
+    const order = readAcmeOrder(gateway.layout, 'portal')!;
     assert.equal(first.checkHost('localhost'), 'localhost');
     assert.ok(order.dueAtMs > Date.now() && order.dueAtMs < first.validToDate.getTime());
     assert.ok(!(await isListening({ host: '127.0.0.1', port: ports.challenge })), 'the port is closed again');
 
     const holder = (): string => readFileSync(join(gateway.layout.owners, 'portal.json'), 'utf8');
     const process = holder();
-    keepStandingOrder(gateway.layout, 'portal', { ...order, dueAtMs: 0 }); // Its time has come.
+    saveAcmeOrder(gateway.layout, 'portal', { ...order, dueAtMs: 0 }); // Its time has come.
     await when(async () => (await shown(ports.portal))?.publicKey.equals(first.publicKey) === false);
     assert.equal(holder(), process);
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);

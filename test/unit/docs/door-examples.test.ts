@@ -7,9 +7,9 @@ import { doorDecider } from '#domain/mail/connection-rules/connection-policy.ts'
 import { DISPENSABLE, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
 import type { CommandContext } from '#node/admin/cli/command.ts';
 import { doorExplain } from '#node/admin/cli/door-commands.ts';
-import { doorPort } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import type { DoorQuestion } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import { connectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import type { ConnectionQuery } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
@@ -19,11 +19,11 @@ const examples = blocks.flatMap((source) =>
   [...source.matchAll(/^# (--.*) → (.*)$/gm)].map(([, words = '', told = '']) => ({ source, words, told })),
 );
 
-const port = doorPort({
+const port = connectionRulesService({
   models: { door: doorDecider.zero },
   settings: settingsSchema.parse({}),
   layout: {},
-} as unknown as PortParts);
+} as unknown as ServiceDeps);
 
 async function explain(source: string, words: string): Promise<string> {
   const names = [
@@ -32,7 +32,7 @@ async function explain(source: string, words: string): Promise<string> {
   ];
   const { values } = parseArgs({ args: words.split(' '), options: Object.fromEntries(names) });
   let told = '';
-  const admin = { change: (_: string, question: DoorQuestion) => port.explain({ ...question, source }) };
+  const admin = { change: (_: string, question: ConnectionQuery) => port.explain({ ...question, source }) };
   const print = (_: unknown, lines: readonly string[]): void => {
     told = lines.join('\n');
   };

@@ -7,7 +7,7 @@ import { CONDITION_KINDS, type Condition } from '#domain/policy/condition.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
 import type { CommandContext } from '#node/admin/cli/command.ts';
 import { policyExplain } from '#node/admin/cli/explain-command.ts';
-import { tryMail } from '#node/admin/features/policy/rules/dry-run-message.ts';
+import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { Ask, FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
@@ -73,9 +73,9 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
   let decisions: readonly DryRunDecision[] = [];
   const admin = {
     async change(_procedure: string, { mail }: { mail: DryRunMail }) {
-      const end = await tryMail({ mail, tried, hostname: 'gateway', atMs: Date.now() }, ask);
+      const end = await dryRunMessage({ mail, tried, hostname: 'gateway', atMs: Date.now() }, ask);
       if (end.kind !== 'decided') throw new Error(JSON.stringify(end));
-      decisions = end.recipients.map(({ told }) => told);
+      decisions = end.recipients.map(({ decision: told }) => told);
       return decisions;
     },
   };

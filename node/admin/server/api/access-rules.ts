@@ -93,7 +93,7 @@ export class AccessRules {
   /** The procedures that a signed-in operator may call. The server rejects all others, and the admin UI hides them. */
   allowedFor({ roles, permissions = [], organisation }: Rights): ReadonlySet<string> {
     const held = PERMISSIONS.filter(({ name }) => permissions.includes(name));
-    const byPermission = (procedure: Procedure): boolean => held.some((one) => permits(one, procedure));
+    const byPermission = (procedure: Procedure): boolean => held.some((item) => permits(item, procedure));
     const isApprover = this.procedures.some((procedure) => procedure.approval && byPermission(procedure));
     const allowed = this.procedures.filter((procedure) => {
       if (organisation !== null && procedure.scope !== 'organisation') return false;

@@ -4,7 +4,7 @@ import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 
 const WAIT_MS = 5_000; // A cluster that is well takes milliseconds; one that is not must not keep operators out.
 
-interface Parts {
+interface Deps {
   readonly ledger: {
     head(level: 'quorum'): Promise<{ readonly position: bigint }>;
     status(): Promise<{ readonly writable: boolean }>;
@@ -13,7 +13,7 @@ interface Parts {
 }
 
 /** Resolves, always: when the read models have all that any gateway has confirmed, or when that cannot be known. */
-export async function seenInCluster({ ledger, feed }: Parts): Promise<void> {
+export async function waitForCluster({ ledger, feed }: Deps): Promise<void> {
   const reach = async (): Promise<void> => {
     if ((await ledger.status()).writable) await feed.reached((await ledger.head('quorum')).position);
   };

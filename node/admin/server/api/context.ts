@@ -38,13 +38,13 @@ export interface Caller {
   };
 }
 
-export interface AdminPorts {
+export interface AdminServices {
   /** Records that a secret or an export was disclosed. If it rejects, the response is not sent. */
   readonly disclose: (disclosure: Omit<Disclosure, 'at'>, by: Actor) => Promise<void>;
 }
 
 export interface AdminContext {
-  readonly ports: AdminPorts;
+  readonly services: AdminServices;
   readonly access: AccessRules;
   readonly log: Log;
   /** Of a change: the ids that its events are recorded under, for its line in the operators' log. */

@@ -1,11 +1,11 @@
 /** The gateways that hold keys, today or at a past moment. A witness holds none. */
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { PortParts } from './service-deps.ts';
+import type { ServiceDeps } from './service-deps.ts';
 
 export async function gatewaysOf(
-  parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view'> },
+  deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },
 ): Promise<readonly { readonly node: string; readonly name: string }[]> {
-  const { past, models, ledger, settings, cluster } = parts;
+  const { past, models, ledger, settings, cluster } = deps;
   const { members } = past ? models.gateways : await cluster.view();
   if (!past || members.length > 0) return members.filter(({ role }) => role !== 'witness');
   // A gateway on its own is in no list of members, but it has signed every event.

@@ -15,9 +15,7 @@ export interface OtherGateways {
   self(): GatewayName;
   readonly isAlone: boolean;
   /** Asks all others at once; null: no answer. */
-  ask(
-    question: (node: string) => Promise<string | null>,
-  ): Promise<(GatewayName & { answer: string | null })[]>;
+  ask(query: (node: string) => Promise<string | null>): Promise<(GatewayName & { answer: string | null })[]>;
   close(): void;
 }
 
@@ -34,7 +32,7 @@ export function otherGateways(cluster: Pick<ClusterPort, 'follow'>): OtherGatewa
     get isAlone() {
       return (view?.mode ?? 'single') === 'single';
     },
-    async ask(question) {
+    async ask(query) {
       const { members = [], self = '', quorum = false, mode = 'single' } = view ?? {};
       if (mode === 'single') return [];
       return Promise.all(
@@ -42,7 +40,7 @@ export function otherGateways(cluster: Pick<ClusterPort, 'follow'>): OtherGatewa
           .filter(({ node, role }) => node !== self && role !== 'witness')
           .map(async ({ node, name, alive }) => {
             const isGone = quorum && !alive;
-            return { node, name, answer: isGone ? null : await question(node) };
+            return { node, name, answer: isGone ? null : await query(node) };
           }),
       );
     },

@@ -11,14 +11,14 @@ export interface TableRow {
   readonly cells: readonly string[];
 }
 
-export function textOf(octets: Uint8Array): string {
-  const read = decodeText(octets);
+export function textOf(bytes: Uint8Array): string {
+  const read = decodeText(bytes);
   if (read.kind === 'text') return read.text;
   throw new AdminRefusal('malformed', `line ${read.line}: ${read.reason}`);
 }
 
-export const readTable = (octets: Uint8Array): string[][] =>
-  rowsOf(textOf(octets)).map(({ cells }) => [...cells]);
+export const readTable = (bytes: Uint8Array): string[][] =>
+  rowsOf(textOf(bytes)).map(({ cells }) => [...cells]);
 
 /** Empty lines are left out. */
 export function rowsOf(given: string): TableRow[] {

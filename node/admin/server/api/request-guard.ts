@@ -23,7 +23,7 @@ export const ANONYMOUS_BODY_BYTES_MAX = 16 * 1024; // A sign-in has a name and a
 export const BODY_BYTES_MAX = 15 * 1024 * 1024; // A file of 10 MB as base64 and a little.
 
 /** Null = go on; otherwise the answer has been sent. */
-export async function refuseForged(
+export async function rejectForgedRequest(
   request: FastifyRequest,
   reply: FastifyReply,
   isSignedIn: () => Promise<boolean>,

@@ -13,7 +13,7 @@ import type { AdminRefusal as Refused } from './admin-request.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
 import { sortedRows } from './sorted-rows.ts';
 
-export interface PortParts extends ProcessContext {
+export interface ServiceDeps extends ProcessContext {
   readonly ledger: LedgerPort;
   readonly keys: KeysPort;
   readonly models: ReadModels;
@@ -23,7 +23,7 @@ export interface PortParts extends ProcessContext {
 }
 
 /** The time for which these parts answer. */
-export const clockOf = ({ past }: Pick<PortParts, 'past'>): number => past?.atMs ?? Date.now();
+export const clockOf = ({ past }: Pick<ServiceDeps, 'past'>): number => past?.atMs ?? Date.now();
 
 export function metaOf(by: Actor): CommandMeta {
   return { requestId: by.requestId, actor: by.actor, reason: by.reason, atMs: by.atMs };
@@ -147,30 +147,30 @@ export function refusal(word: string): Refused {
 
 /** Executes a command and waits until the page's own read models show it. Rejects with AdminRefusal. */
 export async function perform<C, E extends { readonly type: string }, S, R extends string>(
-  parts: PortParts,
+  deps: ServiceDeps,
   decider: Decider<C, E, S, R>,
   stream: string,
   command: C,
   by: Actor,
 ): Promise<S> {
-  const done = await execute(parts.ledger, decider, stream, command, metaOf(by)).catch(
+  const done = await execute(deps.ledger, decider, stream, command, metaOf(by)).catch(
     (error: Error & { code?: string }) => {
-      throw unavailable(error);
+      throw toRefusal(error);
     },
   );
   if (done.kind === 'refused') throw refusal(done.refusal);
-  await seen(parts);
+  await awaitReadModels(deps);
   return done.state;
 }
 
 /** Read models have reached the head of the log. */
-export async function seen(parts: Pick<PortParts, 'ledger' | 'feed'>): Promise<void> {
-  const { position } = await parts.ledger.head();
-  await parts.feed.reached(position);
+export async function awaitReadModels(deps: Pick<ServiceDeps, 'ledger' | 'feed'>): Promise<void> {
+  const { position } = await deps.ledger.head();
+  await deps.feed.reached(position);
 }
 
 /** Errors of the ledger and the keys process in the management's words; a bug stays what it is. */
-export function unavailable(error: Error & { code?: string }): Error {
+export function toRefusal(error: Error & { code?: string }): Error {
   if (error instanceof AdminRefusal) return error;
   switch (error.code) {
     case 'disconnected':
@@ -204,7 +204,7 @@ export function unavailable(error: Error & { code?: string }): Error {
   }
 }
 
-export function page<T>(
+export function paginate<T>(
   rows: readonly T[],
   request: { page: number; pageRows: number; order?: string | undefined },
 ): { rows: T[]; total: number } {

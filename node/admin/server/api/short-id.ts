@@ -25,7 +25,11 @@ export function fitting<C extends Candidate>(typed: string, candidates: readonly
 }
 
 /** The one that is meant; refuses when none fits, with `none`, and when several do, naming them. */
-export function meantBy<C extends Candidate>(typed: string, candidates: readonly C[], none: string): C {
+export function resolveShortId<C extends Candidate>(
+  typed: string,
+  candidates: readonly C[],
+  none: string,
+): C {
   const meant = fitting(typed, candidates);
   const [only, ...others] = meant;
   if (only === undefined) throw new AdminRefusal('unknown', none);

@@ -8,10 +8,10 @@ import { randomUUID } from 'node:crypto';
 import { initTRPC, TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { type Actor, AdminRefusal, needsConfirmation, type RefusalCode } from './admin-request.ts';
-import type { AdminContext, AdminPorts } from './context.ts';
+import type { AdminContext, AdminServices } from './context.ts';
 import type { ChangeDeclaration, ProcedureMeta, ReadDeclaration } from './procedure-meta.ts';
 
-const HTTP_LIKE: Readonly<Record<RefusalCode, TRPCError['code']>> = {
+const TRPC_CODES: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   unknown: 'NOT_FOUND',
   'already-known': 'CONFLICT',
   conflict: 'CONFLICT',
@@ -57,7 +57,7 @@ const withRefusals = t.middleware(async ({ next }) => {
   const result = await next();
   if (!result.ok && result.error.cause instanceof AdminRefusal) {
     const { cause } = result.error;
-    throw new TRPCError({ code: HTTP_LIKE[cause.code], message: cause.message, cause });
+    throw new TRPCError({ code: TRPC_CODES[cause.code], message: cause.message, cause });
   }
   return result;
 });
@@ -88,7 +88,7 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
   return next();
 });
 
-/** A request that names a past moment changes nothing, and gets the ports of that moment. Who calls is judged as of today. */
+/** A request that names a past moment changes nothing, and gets the services of that moment. Who calls is judged as of today. */
 const withMoment = t.middleware(async ({ ctx, meta, next }) => {
   const { at, caller } = ctx;
   if (at === undefined || meta?.past === 'ignored') return next();
@@ -97,7 +97,9 @@ const withMoment = t.middleware(async ({ ctx, meta, next }) => {
     throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow a look at the past' });
   if (!meta?.past)
     throw new AdminRefusal('only-now', 'This is not in the log, so it is known for the present only.');
-  return ctx.ports.past.visit(at, caller.organisation, ({ ports, trace }) => next({ ctx: { ports, trace } }));
+  return ctx.services.past.visit(at, caller.organisation, ({ services, trace }) =>
+    next({ ctx: { services, trace } }),
+  );
 });
 
 /** Text that ends in an event or a header: one line, no control characters. */
@@ -124,10 +126,10 @@ export function actorOf(ctx: AdminContext, why: string): Actor {
   if (!ctx.caller) throw new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });
   const { actor, systemUser } = ctx.caller;
   const who = systemUser === undefined ? '' : ` (system user ${systemUser})`;
-  const told = who === '' ? why : `${why.slice(0, REASON_CHARS_MAX - who.length)}${who}`.trim();
+  const fullReason = who === '' ? why : `${why.slice(0, REASON_CHARS_MAX - who.length)}${who}`.trim();
   const requestId = randomUUID();
   ctx.requestIds?.push(requestId);
-  return { actor, reason: told, requestId, atMs: Date.now() };
+  return { actor, reason: fullReason, requestId, atMs: Date.now() };
 }
 
 const withLogLine = t.middleware(async ({ path, ctx, next }) => {
@@ -152,7 +154,7 @@ const withDisclosure = t.middleware(async ({ path, ctx, meta, getRawInput, next 
     return typeof value === 'string' ? value.replace(/\p{Cc}/gu, ' ').trim() : '';
   };
   const about = fields.map(text).filter((value) => value !== '');
-  await ctx.ports.disclose({ type, what: path, about: about.join(' ') }, actorOf(ctx, text('reason')));
+  await ctx.services.disclose({ type, what: path, about: about.join(' ') }, actorOf(ctx, text('reason')));
   return result;
 });
 
@@ -170,10 +172,10 @@ export const change = (declaration: ChangeDeclaration) =>
 
 /** A handler that calls a port's method with the input, minus its `reason`, and with the actor for the resulting events. */
 export function forwardTo<Request, Result>(
-  method: (ports: AdminPorts) => (request: Request, by: Actor) => Result,
+  method: (services: AdminServices) => (request: Request, by: Actor) => Result,
 ) {
   return ({ ctx, input }: { ctx: AdminContext; input: NoInfer<Request> & { reason: string } }): Result => {
     const { reason, ...request } = input;
-    return method(ctx.ports)(request as Request, actorOf(ctx, reason));
+    return method(ctx.services)(request as Request, actorOf(ctx, reason));
   };
 }

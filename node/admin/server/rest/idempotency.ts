@@ -14,12 +14,12 @@ import {
   type RequestOutcome,
 } from '#domain/admin/api-tokens/api-request.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { Problem, problemOf } from './problem.ts';
-import type { KeyedRequest, TokensPort } from './tokens-types.ts';
+import type { KeyedRequest, TokensService } from './tokens-types.ts';
 
-const UNDER_WAY_MS = 15 * 60_000; // No procedure takes so long: the gateway that began it is gone.
+const IN_PROGRESS_MS = 15 * 60_000; // No procedure takes so long: the gateway that began it is gone.
 const SEALED_CHARS_MAX = 32 * 1024; // An event stays for ever.
 const REMEMBERED_MS = 15 * 60_000; // A client that lost an answer asks again within minutes.
 const REMEMBERED_CHARS_MAX = 8 * 1024 * 1024; // Of all answers together.
@@ -28,13 +28,13 @@ const SCAN_EVENTS_MAX = 20_000n; // A fifth of a second.
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 
-type Parts = Pick<PortParts, 'ledger' | 'log'> & { readonly nowMs: () => number };
+type Deps = Pick<ServiceDeps, 'ledger' | 'log'> & { readonly nowMs: () => number };
 
-export function doOnce(parts: Parts): TokensPort['once'] {
-  const { ledger, log, nowMs } = parts;
+export function idempotent(deps: Deps): TokensService['once'] {
+  const { ledger, log, nowMs } = deps;
   const memory = answerMemory();
   const asRefusal = (error: Error): never => {
-    throw unavailable(error);
+    throw toRefusal(error);
   };
   return async (request, run) => {
     const { actor, procedure } = request;
@@ -52,11 +52,11 @@ export function doOnce(parts: Parts): TokensPort['once'] {
       throw new Problem('key-reused', 'This Idempotency-Key was used for another procedure or input.');
     const kept = memory.get(stream) ?? before.ended?.answer ?? null;
     if (kept !== null) return { json: opened(request, kept), isReplay: true };
-    await refuseSecondRun(parts, before, actor).catch(asRefusal);
+    await refuseSecondRun(deps, before, actor).catch(asRefusal);
 
     const attempt = before.attempts + 1;
     const position = String((await ledger.head().catch(asRefusal)).position);
-    const begun = await record({
+    const started = await record({
       type: 'BeginApiRequest',
       attempt,
       procedure,
@@ -64,7 +64,7 @@ export function doOnce(parts: Parts): TokensPort['once'] {
       position,
       at: nowMs(),
     }).catch(asRefusal);
-    if (begun.kind === 'refused') throw underWay();
+    if (started.kind === 'refused') throw underWay();
     // The caller gets the outcome even if the log does not: a repetition then finds an attempt without an end.
     const end = (outcome: RequestOutcome, answer: string | null): Promise<unknown> =>
       record({ type: 'EndApiRequest', attempt, outcome, answer, at: nowMs() }).catch((error: Error) =>
@@ -84,22 +84,26 @@ export function doOnce(parts: Parts): TokensPort['once'] {
 
 const underWay = (): Problem => new Problem('under-way', 'A request with this Idempotency-Key is under way.');
 
-async function refuseSecondRun(parts: Parts, { begun, ended }: ApiRequest, actor: string): Promise<void> {
-  if (begun === null || ended?.outcome === 'refused') return;
+async function refuseSecondRun(
+  deps: Deps,
+  { begun: started, ended }: ApiRequest,
+  actor: string,
+): Promise<void> {
+  if (started === null || ended?.outcome === 'refused') return;
   if (ended?.outcome === 'done')
     throw new Problem(
       'answer-not-kept',
       'This request is done. Its answer was not kept: it may hold a secret, or is large.',
     );
-  if (ended === null && parts.nowMs() - begun.at < UNDER_WAY_MS) throw underWay();
-  if (await mayHaveRecorded(parts, actor, BigInt(begun.position))) {
-    const detail = `This request was interrupted, and may be done: see the events of this token after position ${begun.position}.`;
+  if (ended === null && deps.nowMs() - started.at < IN_PROGRESS_MS) throw underWay();
+  if (await mayHaveRecorded(deps, actor, BigInt(started.position))) {
+    const detail = `This request was interrupted, and may be done: see the events of this token after position ${started.position}.`;
     throw new Problem('outcome-unknown', detail);
   }
 }
 
 /** False only when the token has surely recorded nothing after `position`. */
-async function mayHaveRecorded({ ledger }: Parts, actor: string, position: bigint): Promise<boolean> {
+async function mayHaveRecorded({ ledger }: Deps, actor: string, position: bigint): Promise<boolean> {
   for (let from = position + 1n; from < position + SCAN_EVENTS_MAX; ) {
     const events = await ledger.read(from, SCAN_EVENTS);
     if (events.length === 0) return false;
@@ -131,10 +135,10 @@ function sealed(request: KeyedRequest, json: string): string {
 }
 
 function opened(request: KeyedRequest, answer: string): string {
-  const octets = Buffer.from(answer, 'base64url');
-  const cipher = createDecipheriv('aes-256-gcm', derived(request, 'answer'), octets.subarray(0, IV_BYTES));
-  cipher.setAuthTag(octets.subarray(-TAG_BYTES));
-  return Buffer.concat([cipher.update(octets.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString(
+  const bytes = Buffer.from(answer, 'base64url');
+  const cipher = createDecipheriv('aes-256-gcm', derived(request, 'answer'), bytes.subarray(0, IV_BYTES));
+  cipher.setAuthTag(bytes.subarray(-TAG_BYTES));
+  return Buffer.concat([cipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString(
     'utf8',
   );
 }

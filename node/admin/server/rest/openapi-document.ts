@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { type Procedure, rolesOf } from '#node/admin/server/api/access-rules.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { problemSchema } from './problem.ts';
-import { isOpenToTokens, scopeWordsFor } from './token-scope.ts';
+import { isOpenToTokens, scopesFor } from './token-scope.ts';
 
 export const API_ROOT = '/api/v1';
 export const IDEMPOTENCY_KEY = /^[!-~]{1,255}$/;
@@ -26,17 +26,17 @@ const ABOUT =
   'The gateway checks more than a schema can say, and trims text first. Answers may gain fields, and their enums values. ' +
   'Patterns are those of ECMAScript with the flag u.';
 
-export function openApiDocument(procedures: readonly Procedure[], told: AnswerSchemas): object {
-  const schemas: Record<string, Schema> = { ...told.components };
+export function openApiDocument(procedures: readonly Procedure[], generated: AnswerSchemas): object {
+  const schemas: Record<string, Schema> = { ...generated.components };
   const named = (name: string, schema: z.ZodType | Schema): Schema => {
     assert(!Object.hasOwn(schemas, name), `two schemas are called ${name}`);
     Object.assign(schemas, schema instanceof z.ZodType ? components(name, schema) : { [name]: schema });
     return { $ref: `${COMPONENTS}${name}` };
   };
   const open = procedures.filter(isOpenToTokens);
-  const paths = open.map((one) => [
-    `/${one.name.replaceAll('.', '/')}`,
-    { post: operation(one, told.answers[one.name], named) },
+  const paths = open.map((item) => [
+    `/${item.name.replaceAll('.', '/')}`,
+    { post: operation(item, generated.answers[item.name], named) },
   ]);
   const problem = { 'application/problem+json': { schema: named('Problem', problemSchema) } };
   return {
@@ -88,7 +88,7 @@ function operation(
     operationId,
     tags: [topic],
     summary: `${topic}: ${steps.join(' ').replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`,
-    description: `${changes ? 'A change.' : 'Changes nothing.'} Scopes: ${scopeWordsFor(procedure).join(', ')}. Roles of the maker: ${roles}.`,
+    description: `${changes ? 'A change.' : 'Changes nothing.'} Scopes: ${scopesFor(procedure).join(', ')}. Roles of the maker: ${roles}.`,
     ...(changes && { parameters: [{ $ref: '#/components/parameters/IdempotencyKey' }] }),
     ...(input && {
       requestBody: {

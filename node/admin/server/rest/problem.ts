@@ -27,15 +27,15 @@ const OWN_PROBLEMS = {
   ],
 } as const;
 
-const ASK_AGAIN = 'Send the same request again later. sealgate status says what is wrong.';
+const RETRYABLE = 'Send the same request again later. sealgate status says what is wrong.';
 const REMEDIES: Readonly<Partial<Record<RefusalCode, string>>> = {
   unknown: 'Check the name or id against the list of this topic.',
   'already-known': 'Nothing needs to be added. Change what is there, if it differs.',
   conflict: 'Read the present state, then decide again.',
   'needs-consent': 'Have another operator approve the request, then send the same again.',
   'last-administrator': 'Add another administrator first.',
-  unavailable: ASK_AGAIN,
-  'not-writable': ASK_AGAIN,
+  unavailable: RETRYABLE,
+  'not-writable': RETRYABLE,
 };
 const CHANGE_REQUEST = 'The same request is refused again. Change what the detail names.';
 
@@ -85,7 +85,7 @@ export function problemOf(error: unknown): ProblemBody {
   }
   if (error instanceof AdminRefusal) {
     // The log did not take the idempotency key: the procedure has not run.
-    return { status: 503, code: error.code, detail: error.message, remedy: ASK_AGAIN };
+    return { status: 503, code: error.code, detail: error.message, remedy: RETRYABLE };
   }
   // Of the HTTP server. Its texts may quote the body.
   const { statusCode } = error as { statusCode?: number };

@@ -7,7 +7,7 @@ import { STATUS_CODES } from 'node:http';
 import { TRPCError } from '@trpc/server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { AccessRules, Procedure } from '#node/admin/server/api/access-rules.ts';
-import type { AdminContext, AdminPorts, Caller } from '#node/admin/server/api/context.ts';
+import type { AdminContext, AdminServices, Caller } from '#node/admin/server/api/context.ts';
 import { BODY_BYTES_MAX } from '#node/admin/server/api/request-guard.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { API_ROOT, IDEMPOTENCY_KEY } from './openapi-document.ts';
@@ -15,22 +15,22 @@ import { Problem, problemOf } from './problem.ts';
 import { type TokenCaller, tokenCaller } from './token-caller.ts';
 import { isOpenToTokens } from './token-scope.ts';
 
-export interface MachineParts {
+export interface RestDeps {
   readonly access: AccessRules;
   /** The OpenAPI document. */
   describe(): Promise<object>;
-  readonly ports: AdminPorts;
+  readonly services: AdminServices;
   readonly log: Log;
   contextOf(caller: Caller, request: FastifyRequest): AdminContext | Promise<AdminContext>;
   /** For the description, which the page offers. */
   isSignedIn(request: FastifyRequest): Promise<boolean>;
 }
 
-export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
-  const byPath = new Map(parts.access.procedures.map((one) => [one.name.replaceAll('.', '/'), one]));
+export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
+  const byPath = new Map(deps.access.procedures.map((item) => [item.name.replaceAll('.', '/'), item]));
   const admitted = new WeakMap<FastifyRequest, { holder: TokenCaller; procedure: Procedure }>();
   const holderOf = async ({ headers }: FastifyRequest): Promise<TokenCaller> => {
-    const holder = await tokenCaller(parts.ports, parts.access, headers.authorization);
+    const holder = await tokenCaller(deps.services, deps.access, headers.authorization);
     if (holder instanceof Problem) throw holder;
     return holder;
   };
@@ -41,7 +41,7 @@ export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
     if (request.method !== 'POST') throw new Problem('wrong-method', 'Procedures are called with POST.');
     const { actor, procedures } = holder.caller;
     if (!procedures.has(procedure.name)) {
-      parts.log.warn({ actor, address: request.ip, procedure: procedure.name }, 'call refused');
+      deps.log.warn({ actor, address: request.ip, procedure: procedure.name }, 'call refused');
       throw isOpenToTokens(procedure)
         ? new Problem('out-of-scope', `This token may not call ${procedure.name}.`)
         : new Problem('for-persons', `No token may call ${procedure.name}.`);
@@ -59,16 +59,16 @@ export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
     api.addHook('onRequest', async (_request, reply) => {
       reply.header('cache-control', 'no-store');
     });
-    api.setErrorHandler((error: Error, request, reply) => sendProblem(error, request, reply, parts.log));
+    api.setErrorHandler((error: Error, request, reply) => sendProblem(error, request, reply, deps.log));
     api.get(`${API_ROOT}/openapi.json`, async (request, reply) => {
-      if (request.headers.authorization !== undefined || !(await parts.isSignedIn(request)))
+      if (request.headers.authorization !== undefined || !(await deps.isSignedIn(request)))
         await holderOf(request);
-      document ??= JSON.stringify(await parts.describe());
+      document ??= JSON.stringify(await deps.describe());
       return reply.type('application/json').send(document);
     });
     api.all(`${API_ROOT}/*`, { bodyLimit: BODY_BYTES_MAX, onRequest: admit }, async (request, reply) => {
       const { holder, procedure } = admitted.get(request)!;
-      const { json, isReplay } = await answer(parts, holder, procedure, request);
+      const { json, isReplay } = await answer(deps, holder, procedure, request);
       if (isReplay) reply.header('idempotent-replayed', 'true');
       return reply.type('application/json').send(json);
     });
@@ -76,7 +76,7 @@ export function serveMachines(app: FastifyInstance, parts: MachineParts): void {
 }
 
 async function answer(
-  parts: MachineParts,
+  deps: RestDeps,
   { caller, token }: TokenCaller,
   procedure: Procedure,
   request: FastifyRequest,
@@ -84,7 +84,7 @@ async function answer(
   const input = request.body ?? {};
   if (procedure.input === null && JSON.stringify(input) !== '{}')
     throw new Problem('invalid-input', `${procedure.name} takes no input.`);
-  const context = await parts.contextOf(caller, request);
+  const context = await deps.contextOf(caller, request);
   const run = async (): Promise<string> => JSON.stringify((await procedure.call(context, input)) ?? null);
   const given = request.headers['idempotency-key'];
   if (given === undefined || !procedure.changes) return { json: await run(), isReplay: false };
@@ -96,7 +96,7 @@ async function answer(
   // A slip in the input does not use up the key.
   const checked = await procedure.input?.safeParseAsync(input);
   if (checked?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: checked.error });
-  return parts.ports.tokens.once(
+  return deps.services.tokens.once(
     {
       token,
       key,

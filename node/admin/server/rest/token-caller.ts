@@ -1,9 +1,9 @@
 /** Who calls with a token (RFC 6750 §2.1): its maker as of now, narrowed by the token's scope and organisation. */
 import { tokenActor } from '#domain/admin/api-tokens/api-token.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
-import type { AdminPorts, Caller } from '#node/admin/server/api/context.ts';
+import type { AdminServices, Caller } from '#node/admin/server/api/context.ts';
 import { Problem } from './problem.ts';
-import { METRICS_SCOPE, scopeWordsFor } from './token-scope.ts';
+import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
 import type { TokenRow } from './tokens-types.ts';
 
 export interface TokenCaller {
@@ -22,24 +22,24 @@ const MACHINE = { roles: ['administrator'], organisation: null, enabled: true } 
 
 /** A Problem says why nobody calls. */
 export async function tokenCaller(
-  ports: Pick<AdminPorts, 'tokens' | 'operators'>,
+  services: Pick<AdminServices, 'tokens' | 'operators'>,
   access: AccessRules,
   authorization: string | undefined,
 ): Promise<TokenCaller | Problem> {
   const token = /^Bearer +(\S+) *$/i.exec(authorization ?? '')?.[1];
   if (token === undefined) return new Problem('no-token', 'The request has no token.');
-  const row = await ports.tokens.find(token);
+  const row = await services.tokens.find(token);
   if (row === null) return new Problem('no-token', 'This token is not known.');
   if (row.state !== 'valid') return new Problem('no-token', ENDED[row.state]);
   const maker =
-    row.maker === 'cli' ? MACHINE : await ports.operators.credential(row.maker.replace('operator/', ''));
+    row.maker === 'cli' ? MACHINE : await services.operators.credential(row.maker.replace('operator/', ''));
   if (!maker?.enabled) return new Problem('no-token', ENDED['maker-disabled']);
   const organisation = row.organisation ?? maker.organisation;
   if (maker.organisation !== null && maker.organisation !== organisation)
     return new Problem('no-token', 'The maker of this token no longer sees its organisation.');
   const ofMaker = access.allowedFor({ ...maker, organisation });
   const allowed = access.procedures.filter(
-    (one) => ofMaker.has(one.name) && scopeWordsFor(one).some((word) => row.scope.includes(word)),
+    (item) => ofMaker.has(item.name) && scopesFor(item).some((word) => row.scope.includes(word)),
   );
   return {
     token,
@@ -58,10 +58,10 @@ export async function tokenCaller(
 
 /** For `/metrics`, which is no procedure. */
 export async function mayReadMetrics(
-  ports: Pick<AdminPorts, 'tokens' | 'operators'>,
+  services: Pick<AdminServices, 'tokens' | 'operators'>,
   access: AccessRules,
   authorization: string | undefined,
 ): Promise<boolean> {
-  const holder = await tokenCaller(ports, access, authorization);
+  const holder = await tokenCaller(services, access, authorization);
   return !(holder instanceof Problem) && holder.mayReadMetrics;
 }

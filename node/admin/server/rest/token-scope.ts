@@ -22,7 +22,7 @@ export function isOpenToTokens(procedure: Procedure): boolean {
 }
 
 /** The scope entries that allow the procedure, narrowest first. */
-export function scopeWordsFor(procedure: Procedure): string[] {
+export function scopesFor(procedure: Procedure): string[] {
   if (!isOpenToTokens(procedure)) return [];
   const { name, changes, dangerous } = procedure;
   if (dangerous) return [name];

@@ -13,33 +13,30 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import { METRICS_SCOPE, scopeWordsFor } from './token-scope.ts';
-import type { TokenRow, TokensPort } from './tokens-types.ts';
+import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
+import type { TokenRow, TokensService } from './tokens-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly tokens: TokensPort;
+  interface AdminServices {
+    readonly tokens: TokensService;
   }
 }
 
 const DAYS_USUAL = 90;
 const SCOPE_WORDS_MAX = 100; // With more, a topic says it shorter.
 
-async function tokensOf({ ports, caller }: AdminContext): Promise<TokenRow[]> {
+async function tokensOf({ services, caller }: AdminContext): Promise<TokenRow[]> {
   const own = caller?.organisation ?? null;
-  return (await ports.tokens.list()).filter(({ organisation }) => own === null || organisation === own);
+  return (await services.tokens.list()).filter(({ organisation }) => own === null || organisation === own);
 }
 
 function scopeWords({ access, caller }: AdminContext): string[] {
   const allowed = access.procedures.filter(({ name }) => caller?.procedures.has(name));
-  const words = [
-    ...allowed.flatMap(scopeWordsFor),
-    ...(caller?.organisation === null ? [METRICS_SCOPE] : []),
-  ];
+  const words = [...allowed.flatMap(scopesFor), ...(caller?.organisation === null ? [METRICS_SCOPE] : [])];
   return [...new Set(words)].sort();
 }
 
-export const tokensProcedures = router({
+export const tokensRouter = router({
   list: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
     ({ ctx }) => tokensOf(ctx),
   ),
@@ -86,7 +83,7 @@ export const tokensProcedures = router({
           'not-allowed',
           'Metrics are of the whole gateway. Leave the organisation out.',
         );
-      return ctx.ports.tokens.make(
+      return ctx.services.tokens.make(
         { name, scope: [...new Set(scope)], days, organisation },
         actorOf(ctx, why),
       );
@@ -97,6 +94,6 @@ export const tokensProcedures = router({
     .mutation(async ({ ctx, input }) => {
       if (!(await tokensOf(ctx)).some(({ id }) => id === input.id))
         throw new AdminRefusal('unknown', 'There is no token with this id.');
-      await ctx.ports.tokens.revoke({ id: input.id }, actorOf(ctx, input.reason));
+      await ctx.services.tokens.revoke({ id: input.id }, actorOf(ctx, input.reason));
     }),
 });

@@ -1,12 +1,12 @@
 /** Tokens from the read models; changes by their decider. */
 import { createHash, randomBytes } from 'node:crypto';
 import { apiTokenDecider, apiTokenStream } from '#domain/admin/api-tokens/api-token.ts';
-import { seenInCluster } from '#node/admin/server/api/cluster-sync.ts';
+import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownApiToken } from '#projections/api-tokens.ts';
-import { doOnce } from './idempotency.ts';
-import type { TokenRow, TokensPort } from './tokens-types.ts';
+import { idempotent } from './idempotency.ts';
+import type { TokenRow, TokensService } from './tokens-types.ts';
 
 const TOKEN_BYTES = 32;
 const TOKEN_PREFIX = 'sgt_'; // Lets a scanner for secrets find one in a repository.
@@ -14,32 +14,32 @@ const ID_BYTES = 3; // Tell a token from its successor with the same name.
 
 const sha256Of = (token: string): string => createHash('sha256').update(token).digest('hex');
 
-export function tokensPort(parts: PortParts & { readonly nowMs: () => number }): TokensPort {
-  const { apiTokens } = parts.models;
+export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number }): TokensService {
+  const { apiTokens } = deps.models;
   return {
-    list: async () => [...apiTokens.all()].reverse().map((token) => rowOf(token, parts.nowMs())),
+    list: async () => [...apiTokens.all()].reverse().map((token) => rowOf(token, deps.nowMs())),
     async make({ name, scope, days, organisation }, by) {
       const id = `${name}-${randomBytes(ID_BYTES).toString('hex')}`;
       const token = TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url');
       const command = {
         type: 'MakeApiToken' as const,
         ...{ tokenId: id, sha256: sha256Of(token), maker: by.actor, scope, days, at: by.atMs },
-        organisation: organisation === null ? null : knownOrganisation(parts.models, organisation),
+        organisation: organisation === null ? null : knownOrganisation(deps.models, organisation),
       };
-      const made = await perform(parts, apiTokenDecider, apiTokenStream(id), command, by);
+      const made = await perform(deps, apiTokenDecider, apiTokenStream(id), command, by);
       if (made.status === 'absent') throw new Error('a token was made and is absent');
       return { id, token, untilMs: made.facts.until };
     },
     async revoke({ id }, by) {
-      await perform(parts, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken', at: by.atMs }, by);
+      await perform(deps, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken', at: by.atMs }, by);
     },
     async find(token) {
       const sha256 = sha256Of(token);
       const known = () => [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
-      const found = known() ?? (await seenInCluster(parts).then(known));
-      return found ? rowOf(found, parts.nowMs()) : null;
+      const found = known() ?? (await waitForCluster(deps).then(known));
+      return found ? rowOf(found, deps.nowMs()) : null;
     },
-    once: doOnce(parts),
+    once: idempotent(deps),
   };
 }
 

@@ -25,7 +25,7 @@ export interface KeyedRequest {
   readonly input: unknown;
 }
 
-export interface TokensPort {
+export interface TokensService {
   /** Newest first. */
   list(): Promise<readonly TokenRow[]>;
   /** The token is in this answer and nowhere else. */

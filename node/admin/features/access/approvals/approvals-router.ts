@@ -4,11 +4,11 @@ import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { ApprovalsPort } from './approvals-types.ts';
+import type { ApprovalsService } from './approvals-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly approvals: ApprovalsPort;
+  interface AdminServices {
+    readonly approvals: ApprovalsService;
   }
 }
 
@@ -17,10 +17,10 @@ const ID_CHARS_MAX = 36; // A UUID, or its beginning.
 const ownActs = ({ access, caller }: AdminContext) =>
   caller ? access.approvableWith(caller.procedures) : [];
 
-export const approvalsProcedures = router({
+export const approvalsRouter = router({
   list: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) => {
     const seesAll = ctx.caller?.procedures.has('audit.events') ?? false;
-    return ctx.ports.approvals.list({ actor: ctx.caller?.actor ?? '', acts: ownActs(ctx), seesAll });
+    return ctx.services.approvals.list({ actor: ctx.caller?.actor ?? '', acts: ownActs(ctx), seesAll });
   }),
 
   decide: change({
@@ -32,11 +32,11 @@ export const approvalsProcedures = router({
   })
     .input(z.strictObject({ id: line(ID_CHARS_MAX), decision: z.enum(['approve', 'decline']), reason }))
     .mutation(({ ctx, input: { id, decision, reason } }) => {
-      return ctx.ports.approvals.decide({ id, decision, acts: ownActs(ctx) }, actorOf(ctx, reason));
+      return ctx.services.approvals.decide({ id, decision, acts: ownActs(ctx) }, actorOf(ctx, reason));
     }),
 
   policy: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    async ({ ctx }) => ({ ...(await ctx.ports.approvals.policy()), ownActs: ownActs(ctx) }),
+    async ({ ctx }) => ({ ...(await ctx.services.approvals.policy()), ownActs: ownActs(ctx) }),
   ),
 
   setPolicy: change({
@@ -48,7 +48,7 @@ export const approvalsProcedures = router({
   })
     .input(z.strictObject({ acts: z.array(z.enum(CHOSEN_ACTS)).max(CHOSEN_ACTS.length), reason }))
     .mutation(async ({ ctx, input }) => {
-      const { demandedFor } = await ctx.ports.approvals.policy();
+      const { demandedFor } = await ctx.services.approvals.policy();
       const changed = CHOSEN_ACTS.filter((act) => demandedFor.includes(act) !== input.acts.includes(act));
       const others = changed.filter((act) => !ownActs(ctx).includes(act));
       if (others.length > 0) {
@@ -57,6 +57,6 @@ export const approvalsProcedures = router({
           `You choose this only for what you may do yourself, not for ${others.join(', ')}.`,
         );
       }
-      await ctx.ports.approvals.setPolicy({ acts: input.acts }, actorOf(ctx, input.reason));
+      await ctx.services.approvals.setPolicy({ acts: input.acts }, actorOf(ctx, input.reason));
     }),
 });

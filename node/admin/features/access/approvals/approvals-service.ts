@@ -9,19 +9,19 @@ import {
   mayApprove,
 } from '#domain/admin/approvals/approval-policy.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
-import { type PortParts, perform, seen } from '#node/admin/server/api/service-deps.ts';
-import { meantBy } from '#node/admin/server/api/short-id.ts';
+import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { KnownApproval } from '#projections/approvals.ts';
-import type { ApprovalRow, ApprovalsPort } from './approvals-types.ts';
-import { withConsent } from './require-approval.ts';
+import type { ApprovalRow, ApprovalsService } from './approvals-types.ts';
+import { withApproval } from './require-approval.ts';
 
 const PAST_ROWS = 50; // What was decided lately; the log has them all.
 
-export function approvalsPort(
-  parts: PortParts & { readonly nowMs: () => number },
+export function approvalsService(
+  deps: ServiceDeps & { readonly nowMs: () => number },
   access: AccessRules,
-): ApprovalsPort {
-  const { approvals, operators, ownRoles } = parts.models;
+): ApprovalsService {
+  const { approvals, operators, ownRoles } = deps.models;
   const persons = (): Record<string, number> => {
     const all = [...operators.all()]
       .filter(({ status }) => status === 'enabled')
@@ -30,17 +30,19 @@ export function approvalsPort(
           access.allowedFor({ roles, permissions: ownRoles.permissionsOf(names), organisation }),
         ),
       );
-    return Object.fromEntries(CHOSEN_ACTS.map((act) => [act, all.filter((one) => one === act).length]));
+    return Object.fromEntries(CHOSEN_ACTS.map((act) => [act, all.filter((item) => item === act).length]));
   };
   return {
     async list(viewer) {
-      const nowMs = parts.nowMs();
+      const nowMs = deps.nowMs();
       const isHis = ({ facts }: KnownApproval): boolean =>
         viewer.seesAll ||
         [facts.by, personBehind(facts.by)].includes(viewer.actor) ||
         mayApprove(facts, viewer.acts);
       const open = approvals.open(nowMs).filter(isHis);
-      const past = [...approvals.all()].filter((one) => !isOpen(one, nowMs) && isHis(one)).slice(-PAST_ROWS);
+      const past = [...approvals.all()]
+        .filter((item) => !isOpen(item, nowMs) && isHis(item))
+        .slice(-PAST_ROWS);
       return [...open.reverse(), ...past.reverse()].map((approval) => {
         const isOwn = personBehind(approval.facts.by) === personBehind(viewer.actor);
         const isPerson = viewer.actor.startsWith('operator/');
@@ -55,28 +57,28 @@ export function approvalsPort(
       const candidates = approvals
         .open(by.atMs)
         .map(({ facts }) => ({ id: facts.approvalId, recipients: [] }));
-      const meant = meantBy(id, candidates, 'No open request has this id.');
+      const resolved = resolveShortId(id, candidates, 'No open request has this id.');
       const type = decision === 'approve' ? ('Approve' as const) : ('Decline' as const);
       const command = { type, by: by.actor, acts, at: by.atMs };
-      await perform(parts, approvalDecider, approvalStream(meant.id), command, by);
+      await perform(deps, approvalDecider, approvalStream(resolved.id), command, by);
     },
     async policy() {
       return { demandedFor: approvals.demandedFor, acts: CHOSEN_ACTS, persons: persons() };
     },
     async setPolicy({ acts }, by) {
-      await seen(parts); // What another gateway recorded just now counts.
+      await awaitReadModels(deps); // What another gateway recorded just now counts.
       const counts = persons();
       const fewest = Math.min(
         ...acts.filter((act) => !approvals.isDemandedFor(act)).map((act) => counts[act] ?? 0),
       );
       const command = { type: 'DemandConsent' as const, acts, persons: fewest, at: by.atMs };
       const set = async (): Promise<void> => {
-        await perform(parts, consentPolicyDecider, CONSENT_POLICY_STREAM, command, by);
+        await perform(deps, consentPolicyDecider, CONSENT_POLICY_STREAM, command, by);
       };
       const ended = approvals.demandedFor.filter((act) => !acts.includes(act));
       if (ended.length === 0 || by.actor === 'cli') return set();
       const about = { acts: ended.join(', ') };
-      return withConsent(parts, { act: 'end-consent', about, exactly: { acts } }, by, set);
+      return withApproval(deps, { act: 'end-consent', about, exactly: { acts } }, by, set);
     },
   };
 }

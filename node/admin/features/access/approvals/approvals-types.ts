@@ -35,7 +35,7 @@ interface Viewer {
   readonly seesAll: boolean;
 }
 
-export interface ApprovalsPort {
+export interface ApprovalsService {
   /** Open ones first, then the latest of the others. */
   list(viewer: Viewer): Promise<readonly ApprovalRow[]>;
   decide(

@@ -15,9 +15,14 @@ import { approvalDecider, approvalStream } from '#domain/admin/approvals/approva
 import type { GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  perform,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 
-export interface GuardedDeed {
+export interface GuardedAction {
   readonly act: GuardedAct;
   /** Shown to who decides; each name has a text in `approvals.about`. No secrets: it stands in the log. */
   readonly about: Readonly<Record<string, string>>;
@@ -25,31 +30,35 @@ export interface GuardedDeed {
   readonly exactly?: unknown;
 }
 
-export async function withConsent<T>(
-  parts: PortParts,
-  deed: GuardedDeed,
+export async function withApproval<T>(
+  deps: ServiceDeps,
+  action: GuardedAction,
   by: Actor,
-  carryOut: () => Promise<T>,
+  run: () => Promise<T>,
 ): Promise<T> {
-  const approvalId = await askConsent(parts, deed, by);
+  const approvalId = await requestApproval(deps, action, by);
   if (approvalId !== null) {
-    const command = { type: 'UseApproval' as const, by: by.actor, digest: digestOf(deed), at: by.atMs };
+    const command = { type: 'UseApproval' as const, by: by.actor, digest: digestOf(action), at: by.atMs };
     const meta = { ...by, requestId: `${by.requestId}|approval` };
-    await perform(parts, approvalDecider, approvalStream(approvalId), command, meta);
+    await perform(deps, approvalDecider, approvalStream(approvalId), command, meta);
   }
-  return carryOut();
+  return run();
 }
 
 /**
  * The approval that lets `by` do it now, null when none is needed. Otherwise asks for one, once, and is refused with
  * `needs-consent`: for who wants to ask before everything for the act is at hand.
  */
-export async function askConsent(parts: PortParts, deed: GuardedDeed, by: Actor): Promise<string | null> {
-  await seen(parts).catch((error: Error) => {
-    throw unavailable(error);
+export async function requestApproval(
+  deps: ServiceDeps,
+  action: GuardedAction,
+  by: Actor,
+): Promise<string | null> {
+  await awaitReadModels(deps).catch((error: Error) => {
+    throw toRefusal(error);
   });
-  const { approvals } = parts.models;
-  const { act, about } = deed;
+  const { approvals } = deps.models;
+  const { act, about } = action;
   if (!approvals.isDemandedFor(act)) return null;
   if (by.actor.startsWith('token/') && personBehind(by.actor) === 'cli')
     throw new AdminRefusal(
@@ -62,7 +71,7 @@ export async function askConsent(parts: PortParts, deed: GuardedDeed, by: Actor)
       'Two persons have to agree to this. Say who you are: --operator NAME --operator-password-file FILE',
     );
   }
-  const digest = digestOf(deed);
+  const digest = digestOf(action);
   const own = approvals.open(by.atMs).filter(({ facts }) => facts.by === by.actor && facts.digest === digest);
   const approved = own.find(({ status }) => status === 'approved');
   if (approved) return approved.facts.approvalId;
@@ -78,7 +87,7 @@ export async function askConsent(parts: PortParts, deed: GuardedDeed, by: Actor)
       at: by.atMs,
     } as const;
     const meta = { ...by, requestId: `${by.requestId}|ask` };
-    await perform(parts, approvalDecider, approvalStream(approvalId), command, meta);
+    await perform(deps, approvalDecider, approvalStream(approvalId), command, meta);
   }
   throw new AdminRefusal(
     'needs-consent',
@@ -86,6 +95,6 @@ export async function askConsent(parts: PortParts, deed: GuardedDeed, by: Actor)
   );
 }
 
-function digestOf({ act, about, exactly }: GuardedDeed): string {
+function digestOf({ act, about, exactly }: GuardedAction): string {
   return createHash('sha256').update(canonicalJson({ act, about, exactly })).digest('hex');
 }

@@ -17,12 +17,12 @@ interface SecondPerson {
 }
 
 /** The reason as it is recorded: with who agreed. */
-export async function agreedReason(
+export async function approvedReason(
   ctx: AdminContext,
   act: ChosenAct,
   { second, reason }: { readonly second?: SecondPerson | undefined; readonly reason: string },
 ): Promise<string> {
-  const { demandedFor } = await ctx.ports.approvals.policy();
+  const { demandedFor } = await ctx.services.approvals.policy();
   if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
   const first = personBehind(ctx.caller?.actor ?? '');
   if (!first.startsWith('operator/')) {

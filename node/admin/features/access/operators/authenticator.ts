@@ -10,20 +10,20 @@ import {
 } from '#domain/admin/operators/credentials.ts';
 import type { SignInMethod } from '#domain/admin/operators/session.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { seenInCluster } from '#node/admin/server/api/cluster-sync.ts';
+import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
 import { claimOfPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
 import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
 import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
-import type { OperatorsPort } from './operators-types.ts';
+import type { OperatorsService } from './operators-types.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
 import { openSecret, openTicket } from './sealed-values.ts';
 import { type Account, digestOf } from './sessions.ts';
-import { attempt, inTime, isWritable, ownActor, type SignInParts } from './sign-in-deps.ts';
+import { attempt, isWritable, type SignInDeps, selfActor, withTimeout } from './sign-in-deps.ts';
 
 const USED_KEPT = 1_000; // Challenges and codes; far more than operators use in the minutes for which one is good.
 
-export interface Shown {
+export interface Credentials {
   /** May be left out with a passkey alone. */
   readonly name?: string | undefined;
   readonly password?: string | undefined;
@@ -33,13 +33,13 @@ export interface Shown {
   readonly passkey?: { readonly challenge: string; readonly told: string } | undefined;
 }
 
-export interface Proven {
+export interface Authenticated {
   readonly kind: 'proven';
   readonly account: Account;
   readonly method: SignInMethod;
 }
 
-export type Unproven =
+export type AuthenticationFailure =
   | { readonly kind: 'wrong' }
   | { readonly kind: 'wait'; readonly waitMs: number }
   /** The password is right. Show it again, with a code or one of these passkeys. */
@@ -50,36 +50,40 @@ export type Unproven =
   /** No code can be marked as used now, so none is taken. */
   | { readonly kind: 'no-codes-now' };
 
-export class Proofs {
+export class Authenticator {
   readonly counts = { signedIn: 0, wrong: 0, wait: 0 };
-  readonly #parts: SignInParts;
-  readonly #operators: OperatorsPort;
+  readonly #deps: SignInDeps;
+  readonly #operators: OperatorsService;
   readonly #passwords = createLockout();
   /** Of its own: who knows the password must not be able to clear it. */
   readonly #codes = createLockout();
   /** For the time in which the log cannot be told. */
   #used: readonly string[] = [];
 
-  constructor(parts: SignInParts, operators: OperatorsPort) {
-    this.#parts = parts;
+  constructor(deps: SignInDeps, operators: OperatorsService) {
+    this.#deps = deps;
     this.#operators = operators;
   }
 
   /** All that the operator has to show. */
-  async whole(shown: Shown, address: string): Promise<Proven | Unproven> {
+  async whole(shown: Credentials, address: string): Promise<Authenticated | AuthenticationFailure> {
     if (shown.password === undefined) return this.#passkeyAlone(shown, address);
     const first = await this.password(shown.name ?? '', shown.password, address);
     return first.kind === 'proven' ? this.secondStep(first, shown, address) : first;
   }
 
-  async password(name: string, password: string, address: string): Promise<Proven | Unproven> {
-    const { models, nowMs } = this.#parts;
+  async password(
+    name: string,
+    password: string,
+    address: string,
+  ): Promise<Authenticated | AuthenticationFailure> {
+    const { models, nowMs } = this.#deps;
     const isBreakGlass = name === models.signIn.settings.breakGlass;
     // Its password is the machine's and cannot be guessed; strangers must not be able to keep it locked.
     const locked = isBreakGlass ? `from ${networkOf(address)}` : `named ${name}`;
     const waitMs = this.#passwords.attempt(locked, address, nowMs());
     if (waitMs > 0) return this.#wait(waitMs);
-    await seenInCluster(this.#parts);
+    await waitForCluster(this.#deps);
     const found = await this.#operators.credential(name);
     const account = found?.enabled === true ? found : null;
     const isRight = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);
@@ -90,19 +94,23 @@ export class Proofs {
     return { kind: 'proven', account, method: 'password' };
   }
 
-  async secondStep(first: Proven, { code, passkey }: Shown, address: string): Promise<Proven | Unproven> {
+  async secondStep(
+    first: Authenticated,
+    { code, passkey }: Credentials,
+    address: string,
+  ): Promise<Authenticated | AuthenticationFailure> {
     const { id } = first.account;
-    const has = this.#parts.models.signIn.credentialsOf(id);
+    const has = this.#deps.models.signIn.credentialsOf(id);
     if (first.method === 'break-glass' || !hasFactor(has)) return first;
     if (passkey !== undefined) {
       if (await this.#hasSigned(id, passkey)) return { ...first, method: 'passkey' };
       return this.#wrong('wrong-second-step', address, id);
     }
     if (code === undefined) {
-      return { kind: 'second-step', app: has.app !== null, passkeys: has.passkeys.map((one) => one.id) };
+      return { kind: 'second-step', app: has.app !== null, passkeys: has.passkeys.map((item) => item.id) };
     }
-    if (!(await isWritable(this.#parts))) return { kind: 'no-codes-now' };
-    const waitMs = this.#codes.attempt(id, address, this.#parts.nowMs());
+    if (!(await isWritable(this.#deps))) return { kind: 'no-codes-now' };
+    const waitMs = this.#codes.attempt(id, address, this.#deps.nowMs());
     if (waitMs > 0) return this.#wait(waitMs);
     try {
       const method = await this.#useCode(id, code);
@@ -120,19 +128,19 @@ export class Proofs {
    * app is then remembered on this gateway alone. That is too little for a new session, and enough beside one that is open.
    * A recovery code is not taken so: it would stay good for ever.
    */
-  async besideSession(shown: Shown, address: string): Promise<Proven | Unproven> {
+  async besideSession(shown: Credentials, address: string): Promise<Authenticated | AuthenticationFailure> {
     if (shown.password === undefined) return this.#passkeyAlone(shown, address);
     const first = await this.password(shown.name ?? '', shown.password, address);
     if (first.kind !== 'proven') return first;
     const second = await this.secondStep(first, shown, address);
     const { id } = first.account;
-    const { app } = this.#parts.models.signIn.credentialsOf(id);
+    const { app } = this.#deps.models.signIn.credentialsOf(id);
     const { code = '' } = shown;
     if (second.kind !== 'no-codes-now' || app === null || !isTotpShaped(code)) return second;
-    const at = this.#parts.nowMs();
+    const at = this.#deps.nowMs();
     const waitMs = this.#codes.attempt(id, address, at);
     if (waitMs > 0) return this.#wait(waitMs);
-    const step = totpStepOf(await openSecret(this.#parts, app.secret), code, app.usedStep, at);
+    const step = totpStepOf(await openSecret(this.#deps, app.secret), code, app.usedStep, at);
     if (step === null || !this.#isFirstUse(`${id} ${step}`))
       return this.#wrong('wrong-second-step', address, id);
     this.#codes.succeeded(id, address);
@@ -146,8 +154,11 @@ export class Proofs {
   }
 
   /** Two factors only where the authenticator has checked a PIN or a finger. */
-  async #passkeyAlone({ name, passkey }: Shown, address: string): Promise<Proven | Unproven> {
-    const { signIn } = this.#parts.models;
+  async #passkeyAlone(
+    { name, passkey }: Credentials,
+    address: string,
+  ): Promise<Authenticated | AuthenticationFailure> {
+    const { signIn } = this.#deps.models;
     const claim = passkey && claimOfPasskey(passkey.told);
     const id = claim?.isVerified ? signIn.whoHas((has) => has.passkeys.some((p) => p.id === claim.id)) : null;
     const account = id !== null && (name ?? id) === id ? await this.#operators.credential(id) : null;
@@ -159,11 +170,11 @@ export class Proofs {
   }
 
   async #useCode(operator: string, code: string): Promise<SignInMethod | null> {
-    const at = this.#parts.nowMs();
-    const { app } = this.#parts.models.signIn.credentialsOf(operator);
+    const at = this.#deps.nowMs();
+    const { app } = this.#deps.models.signIn.credentialsOf(operator);
     // A recovery code must work without `keys`, too.
     if (app && isTotpShaped(code)) {
-      const step = totpStepOf(await openSecret(this.#parts, app.secret), code, app.usedStep, at);
+      const step = totpStepOf(await openSecret(this.#deps, app.secret), code, app.usedStep, at);
       if (step === null || this.#used.includes(`${operator} ${step}`)) return null;
       return (await this.#use(operator, { type: 'UseAppCode', secret: app.secret, step, at })) ? 'app' : null;
     }
@@ -172,35 +183,39 @@ export class Proofs {
   }
 
   /** Works without the log, too: what was signed is seen by nobody but browser and gateway, unlike a code on a screen. */
-  async #hasSigned(operator: string, { challenge, told }: NonNullable<Shown['passkey']>): Promise<boolean> {
-    const parts = this.#parts;
-    const has = parts.models.signIn.credentialsOf(operator);
-    const claimed = claimOfPasskey(told)?.id;
+  async #hasSigned(
+    operator: string,
+    { challenge, told: response }: NonNullable<Credentials['passkey']>,
+  ): Promise<boolean> {
+    const deps = this.#deps;
+    const has = deps.models.signIn.credentialsOf(operator);
+    const claimed = claimOfPasskey(response)?.id;
     const known = has.passkeys.find(({ id }) => id === claimed);
-    if (!known || (await openTicket(parts, 'challenge', challenge)) === null) return false;
-    if (!signingPasskey(told, [{ ...known, atMs: known.at }], challenge, placeOf(known.origin))) return false;
+    if (!known || (await openTicket(deps, 'challenge', challenge)) === null) return false;
+    if (!signingPasskey(response, [{ ...known, atMs: known.at }], challenge, placeOf(known.origin)))
+      return false;
     const digest = digestOf(challenge);
     if (has.challenges.includes(digest) || !this.#isFirstUse(digest)) return false;
-    if (!(await isWritable(parts))) return true;
-    const command = { type: 'UsePasskey', id: known.id, challenge: digest, at: parts.nowMs() } as const;
-    return (await inTime(this.#use(operator, command))) !== false;
+    if (!(await isWritable(deps))) return true;
+    const command = { type: 'UsePasskey', id: known.id, challenge: digest, at: deps.nowMs() } as const;
+    return (await withTimeout(this.#use(operator, command))) !== false;
   }
 
   async #use(operator: string, command: CredentialsCommand): Promise<boolean> {
-    const by = ownActor(operator, command.at);
-    const done = await attempt(this.#parts, credentialsDecider, credentialsStream(operator), command, by);
+    const by = selfActor(operator, command.at);
+    const done = await attempt(this.#deps, credentialsDecider, credentialsStream(operator), command, by);
     return done.kind === 'done';
   }
 
-  #wait(waitMs: number): Unproven {
+  #wait(waitMs: number): AuthenticationFailure {
     this.counts.wait += 1;
     return { kind: 'wait', waitMs };
   }
 
   /** Without a right password the name is not told: people type their password there. */
-  #wrong(kind: 'wrong' | 'wrong-second-step', address: string, operator?: string): Unproven {
+  #wrong(kind: 'wrong' | 'wrong-second-step', address: string, operator?: string): AuthenticationFailure {
     this.counts.wrong += 1;
-    this.#parts.log.warn({ address, operator }, 'sign-in failed');
+    this.#deps.log.warn({ address, operator }, 'sign-in failed');
     return { kind };
   }
 }

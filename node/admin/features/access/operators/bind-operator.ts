@@ -5,10 +5,10 @@ import { isRole } from '#domain/admin/operators/role.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type Person, valuesOf } from './oidc-client.ts';
-import type { OperatorsPort } from './operators-types.ts';
+import type { OperatorsService } from './operators-types.ts';
 import { hashPassword } from './password.ts';
 import type { Account } from './sessions.ts';
-import { ownActor, record, type SignInParts } from './sign-in-deps.ts';
+import { record, type SignInDeps, selfActor } from './sign-in-deps.ts';
 
 const ID_CHARS_MAX = 64; // domain/admin/operators/operator.ts
 const NAME_CHARS_MAX = 200;
@@ -19,35 +19,35 @@ export type Found =
   | { readonly kind: 'not-bound'; readonly subject: string }
   | { readonly kind: 'no-role' };
 
-const boundTo = ({ models }: SignInParts, { issuer, subject }: Identity): string | null =>
+const boundTo = ({ models }: SignInDeps, { issuer, subject }: Identity): string | null =>
   models.signIn.whoHas(({ identity }) => identity?.issuer === issuer && identity.subject === subject);
 
 export async function bind(
-  parts: SignInParts,
+  deps: SignInDeps,
   id: string,
   identity: Identity | null,
   by: Actor,
 ): Promise<void> {
-  const other = identity && boundTo(parts, identity);
+  const other = identity && boundTo(deps, identity);
   if (other !== null && other !== id) {
     throw new AdminRefusal('already-known', `The operator ${other} is this person already.`);
   }
-  await record(parts, credentialsDecider, credentialsStream(id), { type: 'Bind', identity, at: by.atMs }, by);
+  await record(deps, credentialsDecider, credentialsStream(id), { type: 'Bind', identity, at: by.atMs }, by);
 }
 
 /** Where roles come from a claim, they are brought up to date, and who has one becomes an operator. Rejects with AdminRefusal. */
 export async function operatorFor(
-  parts: SignInParts,
-  operators: OperatorsPort,
+  deps: SignInDeps,
+  operators: OperatorsService,
   provider: Provider,
   { subject, claims }: Person,
 ): Promise<Found> {
   const identity = { issuer: provider.issuer, subject };
   const by = (): Actor => ({
-    ...ownActor('', parts.nowMs(), `claim ${provider.rolesClaim} of ${provider.name}`),
+    ...selfActor('', deps.nowMs(), `claim ${provider.rolesClaim} of ${provider.name}`),
     actor: 'system',
   });
-  let id = boundTo(parts, identity);
+  let id = boundTo(deps, identity);
   if (provider.rolesClaim !== '') {
     const values = valuesOf(claims, provider.rolesClaim);
     const given = provider.roles.filter(({ value }) => values.includes(value)).map(({ role }) => role);
@@ -59,7 +59,7 @@ export async function operatorFor(
       const name = (valuesOf(claims, 'name')[0] ?? '').replace(/\p{Cc}/gu, ' ').slice(0, NAME_CHARS_MAX);
       const passwordHash = await hashPassword(randomBytes(32).toString('hex')); // Nobody knows it.
       await operators.create({ id, name, ...chosen, passwordHash, mustChange: false }, by());
-      await bind(parts, id, identity, by());
+      await bind(deps, id, identity, by());
     }
     const known = await operators.credential(id);
     const had = new Set([...(known?.roles ?? []), ...(known?.ownRoles ?? [])]);

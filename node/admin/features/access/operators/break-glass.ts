@@ -7,23 +7,23 @@ import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-s
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
 import { bind } from './bind-operator.ts';
-import type { OperatorsPort } from './operators-types.ts';
+import type { OperatorsService } from './operators-types.ts';
 import { hashPassword, readablePassword } from './password.ts';
-import { knownSessions, rowOf, type SessionParts, type SessionRow } from './sessions.ts';
+import { knownSessions, rowOf, type SessionDeps, type SessionRow } from './sessions.ts';
 import { attempt, record } from './sign-in-deps.ts';
 
 const ID = 'break-glass';
 
-export async function makeBreakGlass(parts: SessionParts, operators: OperatorsPort, by: Actor) {
+export async function makeBreakGlass(deps: SessionDeps, operators: OperatorsService, by: Actor) {
   const known = await operators.credential(ID);
-  if (known !== null && parts.models.signIn.settings.breakGlass !== ID && known.enabled) {
+  if (known !== null && deps.models.signIn.settings.breakGlass !== ID && known.enabled) {
     throw new AdminRefusal('already-known', `An ordinary operator is called ${ID}. Disable that one first.`);
   }
   // A request's id is good for one stream, once.
   const step = (name: string): Actor => ({ ...by, requestId: `${by.requestId}/${name}` });
   // First: there is no moment at which the account works and raises no alarm.
   const command = { type: 'ChooseBreakGlass', operator: ID, at: by.atMs } as const;
-  await record(parts, signInDecider, SIGN_IN_STREAM, command, step('choose'));
+  await record(deps, signInDecider, SIGN_IN_STREAM, command, step('choose'));
   const password = readablePassword();
   const account = { id: ID, passwordHash: await hashPassword(password), mustChange: false };
   const roles = ['administrator'] as const;
@@ -31,8 +31,8 @@ export async function makeBreakGlass(parts: SessionParts, operators: OperatorsPo
   else {
     // With a passkey or by the provider, whoever had this name before would come in as administrator, and raise no alarm.
     const remove = { type: 'RemoveFactor', factor: 'all', keeps: null, at: by.atMs } as const;
-    await attempt(parts, credentialsDecider, credentialsStream(ID), remove, step('factors'));
-    await bind(parts, ID, null, step('unbind'));
+    await attempt(deps, credentialsDecider, credentialsStream(ID), remove, step('factors'));
+    await bind(deps, ID, null, step('unbind'));
     await operators.setPassword(account, step('password'));
     await operators.setScope({ id: ID, organisation: null }, step('scope'));
     await operators.setRoles({ id: ID, roles, ownRoles: [] }, step('roles'));
@@ -42,27 +42,27 @@ export async function makeBreakGlass(parts: SessionParts, operators: OperatorsPo
 }
 
 /** Those that nobody has acknowledged, also where the log does not have them yet. */
-export function breakGlassUses(parts: SessionParts): SessionRow[] {
-  const { acknowledged } = parts.models.signIn.settings;
-  return knownSessions(parts)
+export function breakGlassUses(deps: SessionDeps): SessionRow[] {
+  const { acknowledged } = deps.models.signIn.settings;
+  return knownSessions(deps)
     .filter(([id, { method }]) => method === 'break-glass' && !acknowledged.includes(id))
     .map(([id, session]) => rowOf(id, session));
 }
 
-export async function acknowledge(parts: SessionParts, wanted: readonly string[] | undefined, by: Actor) {
-  if (by.actor === `operator/${parts.models.signIn.settings.breakGlass}`) {
+export async function acknowledge(deps: SessionDeps, wanted: readonly string[] | undefined, by: Actor) {
+  if (by.actor === `operator/${deps.models.signIn.settings.breakGlass}`) {
     throw new AdminRefusal('not-allowed', 'Another operator has to acknowledge the use of this account.');
   }
-  const uses = breakGlassUses(parts).filter(({ id }) => wanted?.includes(id) ?? true);
+  const uses = breakGlassUses(deps).filter(({ id }) => wanted?.includes(id) ?? true);
   const command = { type: 'AcknowledgeBreakGlass', sessions: uses.map(({ id }) => id), at: by.atMs } as const;
-  await record(parts, signInDecider, SIGN_IN_STREAM, command, by);
+  await record(deps, signInDecider, SIGN_IN_STREAM, command, by);
   return uses;
 }
 
 export const breakGlassAlarms =
-  (parts: SessionParts): AlarmSource =>
+  (deps: SessionDeps): AlarmSource =>
   () =>
-    breakGlassUses(parts).map(({ id, address, openedAtMs }) => {
+    breakGlassUses(deps).map(({ id, address, openedAtMs }) => {
       const time = `${new Date(openedAtMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
       return {
         code: 'break-glass-used',
@@ -70,7 +70,7 @@ export const breakGlassAlarms =
         facts: { name: id, time, address },
         sentence: `somebody signed in with the break-glass account at ${time} from ${address}; find out who and why, then: sealgate sign-in acknowledge --reason TEXT`,
         page: '/operators/sign-in',
-        of: parts.models.signIn.sessions.has(id) ? 'cluster' : 'gateway',
+        of: deps.models.signIn.sessions.has(id) ? 'cluster' : 'gateway',
         isUrgent: true,
       };
     });

@@ -8,7 +8,7 @@ import type { Configuration, CustomFetch } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import { openSecret } from './sealed-values.ts';
-import type { SignInParts } from './sign-in-deps.ts';
+import type { SignInDeps } from './sign-in-deps.ts';
 
 /** A page, not a procedure: a browser that comes from another site brings no cookie, and the API refuses it. */
 const RETURN_PATH = '/sign-in/return';
@@ -34,7 +34,7 @@ export const isLoopback = ({ hostname }: URL): boolean =>
   /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname);
 
 const through =
-  ({ fetch }: SignInParts, { trust }: Provider): CustomFetch =>
+  ({ fetch }: SignInDeps, { trust }: Provider): CustomFetch =>
   async (url, { method, headers, body }) => {
     const end = await fetch.exchange({
       ...LIMITS,
@@ -49,7 +49,7 @@ const through =
     if (end.kind === 'failed' && isUnknownCa(end.code))
       throw new Error(`${end.detail}; if it is from your own authority, name that authority (--trust)`);
     if (end.kind !== 'ok') throw new Error(`${end.kind}: ${end.detail}`);
-    const fields = Object.entries(end.headers).flatMap(([name, all]) => all.map((one) => [name, one]));
+    const fields = Object.entries(end.headers).flatMap(([name, all]) => all.map((item) => [name, item]));
     return new Response(end.bytes.length > 0 ? Buffer.from(end.bytes) : null, {
       status: end.status,
       headers: fields as [string, string][],
@@ -57,9 +57,9 @@ const through =
   };
 
 /** OpenID Connect Discovery 1.0 §4. */
-export async function discover(parts: SignInParts, provider: Provider): Promise<Configuration> {
+export async function discover(deps: SignInDeps, provider: Provider): Promise<Configuration> {
   const oidc = await import('openid-client');
-  const secret = await openSecret(parts, provider.secret);
+  const secret = await openSecret(deps, provider.secret);
   const issuer = new URL(provider.issuer);
   const configuration = await oidc.discovery(
     issuer,
@@ -71,18 +71,19 @@ export async function discover(parts: SignInParts, provider: Provider): Promise<
       return (isBasic ? oidc.ClientSecretBasic : oidc.ClientSecretPost)(secret)(server, ...rest);
     },
     {
-      [oidc.customFetch]: through(parts, provider),
+      [oidc.customFetch]: through(deps, provider),
       execute: [oidc.enableNonRepudiationChecks, ...(isLoopback(issuer) ? [oidc.allowInsecureRequests] : [])],
     },
   );
   // Stricter than the package, which lets the address that all tenants of Microsoft share stand for each of them.
-  const told = configuration.serverMetadata().issuer;
-  if (told !== provider.issuer) throw new Error(`it calls itself ${told}: give exactly this as the issuer`);
+  const issuerValue = configuration.serverMetadata().issuer;
+  if (issuerValue !== provider.issuer)
+    throw new Error(`it calls itself ${issuerValue}: give exactly this as the issuer`);
   return configuration;
 }
 
 /** Where the browser goes. `again`: the provider shall ask for a proof even if it has a session. */
-export async function wayTo(
+export async function authorizationUrl(
   configuration: Configuration,
   { scopes }: Provider,
   page: string,
@@ -134,7 +135,7 @@ export function valuesOf(claims: Person['claims'], name: string): string[] {
   const inner = (at: unknown, key: string): unknown => (at as Record<string, unknown> | null)?.[key];
   return [claims[name] ?? name.split('.').reduce(inner, claims)]
     .flat()
-    .filter((one) => typeof one === 'string');
+    .filter((item) => typeof item === 'string');
 }
 
 export function problemOf(error: unknown): string {

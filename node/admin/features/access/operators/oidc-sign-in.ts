@@ -6,11 +6,11 @@ import type { Configuration } from 'openid-client';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
 import { type Found, operatorFor } from './bind-operator.ts';
-import { discover, personOf, problemOf, wayTo } from './oidc-client.ts';
-import type { OperatorsPort } from './operators-types.ts';
-import { openTicket, ticketOf } from './sealed-values.ts';
+import { authorizationUrl, discover, personOf, problemOf } from './oidc-client.ts';
+import type { OperatorsService } from './operators-types.ts';
+import { openTicket, sealTicket } from './sealed-values.ts';
 import type { Account } from './sessions.ts';
-import type { SignInParts } from './sign-in-deps.ts';
+import type { SignInDeps } from './sign-in-deps.ts';
 
 /** Strangers can begin a sign-in: they must not be able to make the gateway flood the provider. */
 const DISCOVERY_KEPT_MS = 5 * 60_000;
@@ -36,50 +36,50 @@ type Returned =
   | { readonly kind: 'wait'; readonly waitMs: number }
   | typeof FAILED;
 
-export interface ProviderSignIn {
+export interface OidcSignIn {
   /** `confirms`: the session for which the operator proves again who they are. */
   begin(page: string, confirms: string | null): Promise<Begun>;
   finish(back: { readonly ticket: string; readonly query: string }, address: string): Promise<Returned>;
 }
 
-export function providerSignIn(parts: SignInParts, operators: OperatorsPort): ProviderSignIn {
+export function oidcSignIn(deps: SignInDeps, operators: OperatorsService): OidcSignIn {
   const guard = createLockout();
-  const configurationOf = keptDiscovery(parts);
+  const configurationOf = keptDiscovery(deps);
   const failed = (error: unknown): typeof FAILED => {
-    parts.log.warn({ problem: problemOf(error) }, 'sign-in at the identity provider failed');
+    deps.log.warn({ problem: problemOf(error) }, 'sign-in at the identity provider failed');
     return FAILED;
   };
   return {
     async begin(page, confirms) {
-      const { provider } = parts.models.signIn.settings;
+      const { provider } = deps.models.signIn.settings;
       if (!provider?.pages.includes(page)) return { kind: 'other-page' };
       try {
-        const { url, checks } = await wayTo(
+        const { url, checks } = await authorizationUrl(
           await configurationOf(provider),
           provider,
           page,
           confirms !== null,
         );
-        const ticket = await ticketOf(parts, 'provider', { ...checks, issuer: provider.issuer, confirms });
+        const ticket = await sealTicket(deps, 'provider', { ...checks, issuer: provider.issuer, confirms });
         return { kind: 'go', url, state: checks.state, ticket };
       } catch (error) {
         return failed(error);
       }
     },
     async finish({ ticket, query }, address) {
-      const waitMs = guard.attempt(networkOf(address), address, parts.nowMs());
+      const waitMs = guard.attempt(networkOf(address), address, deps.nowMs());
       if (waitMs > 0) return { kind: 'wait', waitMs };
       try {
-        const { provider } = parts.models.signIn.settings;
-        const begun = await openTicket(parts, 'provider', ticket);
-        if (!provider || begun?.issuer !== provider.issuer)
+        const { provider } = deps.models.signIn.settings;
+        const started = await openTicket(deps, 'provider', ticket);
+        if (!provider || started?.issuer !== provider.issuer)
           throw new Error('not begun here, or too long ago');
-        const person = await personOf(await configurationOf(provider), provider, query, begun);
+        const person = await personOf(await configurationOf(provider), provider, query, started);
         guard.succeeded(networkOf(address), address);
-        const found = await operatorFor(parts, operators, provider, person);
+        const found = await operatorFor(deps, operators, provider, person);
         if (found.kind === 'found')
-          return { ...found, provenAtMs: person.provenAtMs, confirms: begun.confirms };
-        parts.log.warn({ address, subject: person.subject, why: found.kind }, 'sign-in failed');
+          return { ...found, provenAtMs: person.provenAtMs, confirms: started.confirms };
+        deps.log.warn({ address, subject: person.subject, why: found.kind }, 'sign-in failed');
         return found;
       } catch (error) {
         return failed(error);
@@ -88,13 +88,13 @@ export function providerSignIn(parts: SignInParts, operators: OperatorsPort): Pr
   };
 }
 
-function keptDiscovery(parts: SignInParts): (provider: Provider) => Promise<Configuration> {
+function keptDiscovery(deps: SignInDeps): (provider: Provider) => Promise<Configuration> {
   let kept: { provider: Provider; untilMs: number; found: Promise<Configuration> } | null = null;
   return (provider) => {
-    if (kept?.provider === provider && parts.nowMs() < kept.untilMs) return kept.found;
-    const next = { provider, untilMs: parts.nowMs() + DISCOVERY_KEPT_MS, found: discover(parts, provider) };
+    if (kept?.provider === provider && deps.nowMs() < kept.untilMs) return kept.found;
+    const next = { provider, untilMs: deps.nowMs() + DISCOVERY_KEPT_MS, found: discover(deps, provider) };
     next.found.catch(() => {
-      next.untilMs = parts.nowMs() + FAILURE_KEPT_MS;
+      next.untilMs = deps.nowMs() + FAILURE_KEPT_MS;
     });
     kept = next;
     return next.found;

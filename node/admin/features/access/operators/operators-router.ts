@@ -12,12 +12,12 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { OperatorsPort } from './operators-types.ts';
+import type { OperatorsService } from './operators-types.ts';
 import { hashPassword, readablePassword } from './password.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly operators: OperatorsPort;
+  interface AdminServices {
+    readonly operators: OperatorsService;
   }
 }
 
@@ -29,9 +29,9 @@ const roles = z.array(z.enum(ROLES)).max(ROLES.length);
 const OWN_ROLES_MAX = 20; // More than there are areas to permit.
 const ownRoles = z.array(line(40)).max(OWN_ROLES_MAX).optional();
 
-export const operatorsProcedures = router({
+export const operatorsRouter = router({
   list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.operators.list(),
+    ctx.services.operators.list(),
   ),
 
   /** The first password is made here and shown once. */
@@ -54,7 +54,7 @@ export const operatorsProcedures = router({
     .mutation(async ({ ctx, input }) => {
       const password = readablePassword();
       const passwordHash = await hashPassword(password);
-      await ctx.ports.operators.create(
+      await ctx.services.operators.create(
         {
           ...{ id: input.id, name: input.name, roles: input.roles, ownRoles: input.ownRoles },
           organisation: input.organisation,
@@ -69,11 +69,11 @@ export const operatorsProcedures = router({
   /** Null: he sees all organisations, and the gateway itself. */
   setScope: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, organisation: organisationName.nullable(), reason }))
-    .mutation(forwardTo((ports) => ports.operators.setScope)),
+    .mutation(forwardTo((services) => services.operators.setScope)),
 
   setRoles: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, roles, ownRoles, reason }))
-    .mutation(forwardTo((ports) => ports.operators.setRoles)),
+    .mutation(forwardTo((services) => services.operators.setRoles)),
 
   resetPassword: change({
     access: 'operators',
@@ -85,7 +85,7 @@ export const operatorsProcedures = router({
     .mutation(async ({ ctx, input }) => {
       const password = readablePassword();
       const passwordHash = await hashPassword(password);
-      await ctx.ports.operators.setPassword(
+      await ctx.services.operators.setPassword(
         { id: input.id, passwordHash, mustChange: true },
         actorOf(ctx, input.reason),
       );
@@ -94,5 +94,5 @@ export const operatorsProcedures = router({
 
   setEnabled: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, enabled: z.boolean(), reason }))
-    .mutation(forwardTo((ports) => ports.operators.setEnabled)),
+    .mutation(forwardTo((services) => services.operators.setEnabled)),
 });

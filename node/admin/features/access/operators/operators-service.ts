@@ -3,12 +3,12 @@ import { operatorDecider, operatorStream } from '#domain/admin/operators/operato
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownOperator } from '#projections/operators.ts';
-import type { OperatorRow, OperatorsPort } from './operators-types.ts';
+import type { OperatorRow, OperatorsService } from './operators-types.ts';
 
-export function operatorsPort(parts: PortParts): OperatorsPort {
-  const { operators, ownRoles: roles } = parts.models;
+export function operatorsService(deps: ServiceDeps): OperatorsService {
+  const { operators, ownRoles: roles } = deps.models;
   const rowOf = (operator: KnownOperator): OperatorRow => {
     const { operatorId, name, ownRoles = [], status, mustChange, organisation = null } = operator;
     const rights = {
@@ -45,18 +45,18 @@ export function operatorsPort(parts: PortParts): OperatorsPort {
     },
     async create({ id, ...given }, by) {
       checkKnown(given.ownRoles);
-      if (given.organisation !== undefined) knownOrganisation(parts.models, given.organisation);
+      if (given.organisation !== undefined) knownOrganisation(deps.models, given.organisation);
       const command = { type: 'AddOperator' as const, operatorId: id, ...given, at: by.atMs };
-      await perform(parts, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setScope({ id, organisation }, by) {
       const command = {
         type: 'ChooseScope' as const,
-        organisation: organisation === null ? null : knownOrganisation(parts.models, organisation),
+        organisation: organisation === null ? null : knownOrganisation(deps.models, organisation),
         otherAdministrators: otherAdministrators(id),
         at: by.atMs,
       };
-      await perform(parts, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setRoles({ id, ...chosen }, by) {
       checkKnown(chosen.ownRoles);
@@ -66,17 +66,17 @@ export function operatorsPort(parts: PortParts): OperatorsPort {
         otherAdministrators: otherAdministrators(id),
         at: by.atMs,
       };
-      await perform(parts, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setPassword({ id, ...given }, by) {
       const command = { type: 'ChangePassword' as const, ...given, at: by.atMs };
-      await perform(parts, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setEnabled({ id, enabled }, by) {
       const command = enabled
         ? { type: 'EnableOperator' as const, at: by.atMs }
         : { type: 'DisableOperator' as const, otherAdministrators: otherAdministrators(id), at: by.atMs };
-      await perform(parts, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
   };
 }

@@ -18,7 +18,7 @@ export interface OperatorRow {
   readonly mustChange: boolean;
 }
 
-export interface OperatorsPort {
+export interface OperatorsService {
   list(): Promise<readonly OperatorRow[]>;
   /** For sign-in: the PHC string of the password beside the row; null when there is no such operator. */
   credential(id: string): Promise<(OperatorRow & { readonly passwordHash: string }) | null>;

@@ -3,20 +3,20 @@
  * gateway can take the second one.
  */
 
-import { unavailable } from '#node/admin/server/api/service-deps.ts';
+import { toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
-import type { SignInParts } from './sign-in-deps.ts';
+import type { SignInDeps } from './sign-in-deps.ts';
 
 const TICKET_MS = 15 * 60_000; // Time to install an app, or to find the key ring.
 
 const orRefusal = (error: Error): never => {
-  throw unavailable(error);
+  throw toRefusal(error);
 };
 
-export const sealSecret = ({ keys }: SignInParts, secret: string): Promise<string> =>
+export const sealSecret = ({ keys }: SignInDeps, secret: string): Promise<string> =>
   keys.sealToken({ purpose: 'sign-in-secret', data: Buffer.from(secret) }).catch(orRefusal);
 
-export const openSecret = async ({ keys }: SignInParts, token: string): Promise<string> =>
+export const openSecret = async ({ keys }: SignInDeps, token: string): Promise<string> =>
   Buffer.from(await keys.openToken({ purpose: 'sign-in-secret', token }).catch(orRefusal)).toString();
 
 /** What each kind of ticket holds. */
@@ -35,8 +35,8 @@ interface Tickets {
   };
 }
 
-export function ticketOf<Kind extends keyof Tickets>(
-  { keys, nowMs }: SignInParts,
+export function sealTicket<Kind extends keyof Tickets>(
+  { keys, nowMs }: SignInDeps,
   kind: Kind,
   holds: Tickets[Kind],
 ): Promise<string> {
@@ -46,7 +46,7 @@ export function ticketOf<Kind extends keyof Tickets>(
 
 /** Null: not ours, of another kind, or too old. */
 export async function openTicket<Kind extends keyof Tickets>(
-  { keys, nowMs }: SignInParts,
+  { keys, nowMs }: SignInDeps,
   kind: Kind,
   token: string,
 ): Promise<Tickets[Kind] | null> {

@@ -15,9 +15,9 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { attempt, inTime, type SignInParts } from './sign-in-deps.ts';
+import { attempt, type SignInDeps, withTimeout } from './sign-in-deps.ts';
 
-const AGAIN_MS = 5_000; // A sign-out must reach the other gateways soon after they are back.
+const RETRY_MS = 5_000; // A sign-out must reach the other gateways soon after they are back.
 const FACTS_MAX = 2_000; // About 1 MB. Beyond that, those of sessions that are long over are given up.
 
 interface SessionFact {
@@ -40,13 +40,13 @@ interface Shelf {
   write(text: string): void;
 }
 
-export function shelfIn(layout: Layout): Shelf {
+export function outboxFile(layout: Layout): Shelf {
   const path = join(layout.web, 'sessions.json');
   return { read: () => readTextIfExists(path), write: (text) => writeDurable(path, text) };
 }
 
-export function sessionOutbox(parts: SignInParts, shelf: Shelf): SessionOutbox {
-  let facts = shelved(parts, shelf);
+export function sessionOutbox(deps: SignInDeps, shelf: Shelf): SessionOutbox {
+  let facts = shelved(deps, shelf);
   let sending: Promise<void> | null = null;
   const keep = (next: SessionFact[]): void => {
     facts = next;
@@ -54,33 +54,33 @@ export function sessionOutbox(parts: SignInParts, shelf: Shelf): SessionOutbox {
       shelf.write(JSON.stringify(facts));
     } catch (error) {
       // A full disk is one of the things that operators sign in for.
-      parts.log.error({ error: (error as Error).message }, 'sessions are kept in memory only');
+      deps.log.error({ error: (error as Error).message }, 'sessions are kept in memory only');
     }
   };
   async function sendAll(): Promise<void> {
-    if (!parts.models.signIn.takesSessions || !(await parts.ledger.status()).writable) return;
+    if (!deps.models.signIn.takesSessions || !(await deps.ledger.status()).writable) return;
     for (let fact = facts[0]; fact !== undefined; fact = facts[0]) {
-      await attempt(parts, sessionDecider, sessionStream(fact.id), fact.event, fact.by);
-      keep(facts.filter((one) => one !== fact));
+      await attempt(deps, sessionDecider, sessionStream(fact.id), fact.event, fact.by);
+      keep(facts.filter((item) => item !== fact));
     }
   }
   function send(): Promise<void> {
     sending ??= sendAll()
-      .catch((error: Error) => parts.log.warn({ error: error.message }, 'sessions wait for the log'))
+      .catch((error: Error) => deps.log.warn({ error: error.message }, 'sessions wait for the log'))
       .finally(() => {
         sending = null;
       });
     return sending;
   }
-  const timer = setInterval(() => void (facts.length > 0 && send()), AGAIN_MS).unref();
+  const timer = setInterval(() => void (facts.length > 0 && send()), RETRY_MS).unref();
   return {
     waiting: () => facts,
     async add(fact) {
       const isOutdated = ({ id, event }: SessionFact): boolean =>
         (id === fact.id && event.type === 'OperatorSessionUsed') ||
         (facts.length >= FACTS_MAX && fact.event.at - event.at > SESSION_ABSOLUTE_MS && !alarms(event));
-      keep([...facts.filter((one) => !isOutdated(one)), fact]);
-      await inTime(send());
+      keep([...facts.filter((item) => !isOutdated(item)), fact]);
+      await withTimeout(send());
     },
     stop: () => clearInterval(timer),
   };
@@ -89,7 +89,7 @@ export function sessionOutbox(parts: SignInParts, shelf: Shelf): SessionOutbox {
 const alarms = (event: SessionEvent): boolean =>
   event.type === 'OperatorSignedIn' && event.method === 'break-glass';
 
-function shelved({ log }: SignInParts, shelf: Shelf): SessionFact[] {
+function shelved({ log }: SignInDeps, shelf: Shelf): SessionFact[] {
   try {
     return [...(JSON.parse(shelf.read() ?? '[]') as SessionFact[])];
   } catch (error) {

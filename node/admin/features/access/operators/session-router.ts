@@ -7,10 +7,10 @@ import { actorOf, change, read, router } from '#node/admin/server/api/trpc.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import { ownSession } from './own-session.ts';
 import { hashPassword, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN } from './password.ts';
-import { ticketOf } from './sealed-values.ts';
+import { sealTicket } from './sealed-values.ts';
 import { endSession, openSessions, sessionOf } from './sessions.ts';
 import { RECENT_MS } from './sign-in.ts';
-import { ownFactorProcedures, passkeyAnswer } from './two-factor-procedures.ts';
+import { passkeyResponse, twoFactorProcedures } from './two-factor-procedures.ts';
 
 const NAME_CHARS_MAX = 64;
 const GUESSES_MIN = 1e10; // zxcvbn's best mark: enough behind a lock-out and a slow hash.
@@ -21,7 +21,7 @@ const newPassword = z.string().min(PASSWORD_CHARS_MIN).max(PASSWORD_CHARS_MAX);
 const proof = z.strictObject({
   password: password.optional(),
   code: z.string().trim().min(1).max(40).optional(),
-  passkey: passkeyAnswer.optional(),
+  passkey: passkeyResponse.optional(),
 });
 
 /** A session never outlives the next sign-in on the same browser. */
@@ -32,7 +32,7 @@ async function replaceToken(ctx: AdminContext, token: string | null): Promise<vo
 
 const unfit = (message: string): TRPCError => new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
 
-export const sessionProcedures = router({
+export const sessionRouter = router({
   current: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     async ({ ctx }) => {
       if (!ctx.caller) return null;
@@ -46,7 +46,7 @@ export const sessionProcedures = router({
         method: sessionOf(ctx.signIn.parts, ctx.caller.session?.id ?? '')?.method ?? null,
         isRecent: ctx.caller.session?.isRecent ?? false,
         allowed: [...ctx.caller.procedures],
-        mailbox: ctx.caller.organisation === null && ctx.ports.mailbox !== null,
+        mailbox: ctx.caller.organisation === null && ctx.services.mailbox !== null,
       };
     },
   ),
@@ -62,7 +62,7 @@ export const sessionProcedures = router({
 
   /** For a passkey to sign. */
   challenge: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
-    ticketOf(ctx.signIn.parts, 'challenge', {}),
+    sealTicket(ctx.signIn.parts, 'challenge', {}),
   ),
 
   /** `wrong` says neither whether the account exists nor what was wrong. */
@@ -158,12 +158,12 @@ export const sessionProcedures = router({
         throw new AdminRefusal('guessable', 'This password is soon guessed. Take several unrelated words.');
       }
       const passwordHash = await hashPassword(input.next);
-      await ctx.ports.operators.setPassword({ id: self, passwordHash, mustChange: false }, by);
+      await ctx.services.operators.setPassword({ id: self, passwordHash, mustChange: false }, by);
       // All sessions of the operator have ended by the change itself; this browser gets a new one.
       if (session === null) return;
       const account = { ...proven.account, passwordHash };
       await replaceToken(ctx, await signIn.open(account, session.method, address, session.provenAt));
     }),
 
-  ...ownFactorProcedures,
+  ...twoFactorProcedures,
 });

@@ -12,15 +12,15 @@ import {
   sessionDecider,
 } from '#domain/admin/operators/session.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { OperatorsPort } from './operators-types.ts';
+import type { OperatorsService } from './operators-types.ts';
 import type { SessionOutbox } from './session-outbox.ts';
-import type { SignInParts } from './sign-in-deps.ts';
+import type { SignInDeps } from './sign-in-deps.ts';
 
-export interface SessionParts extends SignInParts {
+export interface SessionDeps extends SignInDeps {
   readonly outbox: SessionOutbox;
 }
 
-export type Account = NonNullable<Awaited<ReturnType<OperatorsPort['credential']>>>;
+export type Account = NonNullable<Awaited<ReturnType<OperatorsService['credential']>>>;
 
 export interface SessionRow {
   readonly id: string;
@@ -37,7 +37,7 @@ const DIGEST_CHARS = 32; // 128 bits.
 export const digestOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, DIGEST_CHARS);
 
-export function sessionOf({ models, outbox, nowMs }: SessionParts, id: string): Session | null {
+export function sessionOf({ models, outbox, nowMs }: SessionDeps, id: string): Session | null {
   return outbox
     .waiting()
     .filter((fact) => fact.id === id && (fact.event.type !== 'OperatorSignedIn' || fact.event.at <= nowMs()))
@@ -48,27 +48,24 @@ export function sessionOf({ models, outbox, nowMs }: SessionParts, id: string): 
 }
 
 /** Ended ones, too. */
-export function knownSessions(parts: SessionParts): [string, Session][] {
-  const ids = new Set([
-    ...parts.models.signIn.sessions.keys(),
-    ...parts.outbox.waiting().map(({ id }) => id),
-  ]);
+export function knownSessions(deps: SessionDeps): [string, Session][] {
+  const ids = new Set([...deps.models.signIn.sessions.keys(), ...deps.outbox.waiting().map(({ id }) => id)]);
   return [...ids].flatMap((id): [string, Session][] => {
-    const session = sessionOf(parts, id);
+    const session = sessionOf(deps, id);
     return session === null ? [] : [[id, session]];
   });
 }
 
 /** The hash of a password has a random salt, so nothing can be tried against this. */
-export function stampOf({ models: { signIn } }: SignInParts, { id, passwordHash }: Account): string {
+export function stampOf({ models: { signIn } }: SignInDeps, { id, passwordHash }: Account): string {
   return digestOf(JSON.stringify([passwordHash, signIn.timesDisabled(id), signIn.subjectOf(id)]));
 }
 
 /** Whether the account is still the one that the session was opened with. */
-export function fitsAccount(parts: SignInParts, id: string, session: Session, account: Account): boolean {
-  const { generation, keeps } = parts.models.signIn.credentialsOf(account.id);
+export function matchesAccount(deps: SignInDeps, id: string, session: Session, account: Account): boolean {
+  const { generation, keeps } = deps.models.signIn.credentialsOf(account.id);
   const hasSameFactors = generation === session.generation || keeps === id;
-  return account.enabled && hasSameFactors && session.stamp === stampOf(parts, account);
+  return account.enabled && hasSameFactors && session.stamp === stampOf(deps, account);
 }
 
 export const rowOf = (id: string, { operator, method, address, openedAt, usedAt }: Session): SessionRow => ({
@@ -81,21 +78,21 @@ export const rowOf = (id: string, { operator, method, address, openedAt, usedAt 
 });
 
 /** Newest first. */
-export async function openSessions(parts: SessionParts, operators: OperatorsPort): Promise<SessionRow[]> {
+export async function openSessions(deps: SessionDeps, operators: OperatorsService): Promise<SessionRow[]> {
   const rows: SessionRow[] = [];
-  for (const [id, session] of knownSessions(parts)) {
-    const account = isRunning(session, parts.nowMs()) ? await operators.credential(session.operator) : null;
-    if (account && fitsAccount(parts, id, session, account)) rows.push(rowOf(id, session));
+  for (const [id, session] of knownSessions(deps)) {
+    const account = isRunning(session, deps.nowMs()) ? await operators.credential(session.operator) : null;
+    if (account && matchesAccount(deps, id, session, account)) rows.push(rowOf(id, session));
   }
   return rows.sort((a, b) => b.openedAtMs - a.openedAtMs);
 }
 
 /** `isEverywhere` false: other gateways know the session, and learn of its end only when the log takes changes again. */
 export async function endSession(
-  parts: SessionParts,
+  deps: SessionDeps,
   id: string,
   by: Actor,
 ): Promise<{ isEverywhere: boolean }> {
-  await parts.outbox.add({ id, event: { type: 'OperatorSessionEnded', at: by.atMs }, by });
-  return { isEverywhere: parts.models.signIn.sessions.get(id)?.isEnded !== false };
+  await deps.outbox.add({ id, event: { type: 'OperatorSessionEnded', at: by.atMs }, by });
+  return { isEverywhere: deps.models.signIn.sessions.get(id)?.isEnded !== false };
 }

@@ -5,12 +5,12 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
 import { isLoopback } from './oidc-client.ts';
-import type { SignInPort } from './sign-in-types.ts';
+import type { SignInService } from './sign-in-types.ts';
 import { factorName, pageOrigin } from './two-factor-procedures.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly signIn: SignInPort;
+  interface AdminServices {
+    readonly signIn: SignInService;
   }
 }
 
@@ -41,9 +41,9 @@ const provider = z
     message: 'give a claim and which of its values mean which role, or neither',
   });
 
-export const signInProcedures = router({
+export const signInRouter = router({
   state: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.signIn.state(),
+    ctx.services.signIn.state(),
   ),
 
   setPolicy: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
@@ -54,37 +54,37 @@ export const signInProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.signIn.setPolicy)),
+    .mutation(forwardTo((services) => services.signIn.setPolicy)),
 
   setProvider: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(provider)
     .mutation(async ({ ctx, input: { reason: why, ...settings } }) => {
-      const known = (await ctx.ports.roles.list()).map(({ name }) => name);
+      const known = (await ctx.services.roles.list()).map(({ name }) => name);
       const unknown = settings.roles.find(({ role }) => !isRole(role) && !known.includes(role));
       if (unknown) throw new AdminRefusal('unknown', `There is no role ${unknown.role}.`);
-      await ctx.ports.signIn.setProvider(settings, actorOf(ctx, why));
+      await ctx.services.signIn.setProvider(settings, actorOf(ctx, why));
     }),
 
   removeProvider: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.ports.signIn.removeProvider(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.signIn.removeProvider(actorOf(ctx, input.reason))),
 
   /** OpenID Connect Core 1.0, section 2: a subject has 255 characters at most. */
   bind: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, subject: line(255).min(1).nullable(), reason }))
-    .mutation(forwardTo((ports) => ports.signIn.bind)),
+    .mutation(forwardTo((services) => services.signIn.bind)),
 
   removeFactor: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, factor: factorName.default('all'), reason }))
-    .mutation(forwardTo((ports) => ports.signIn.removeFactor)),
+    .mutation(forwardTo((services) => services.signIn.removeFactor)),
 
   sessions: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.signIn.sessions(),
+    ({ ctx }) => ctx.services.signIn.sessions(),
   ),
 
   endSession: change({ access: 'operators', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, reason }))
-    .mutation(({ ctx, input }) => ctx.ports.signIn.endSession(input.id, actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.signIn.endSession(input.id, actorOf(ctx, input.reason))),
 
   /** The password is shown once. */
   makeBreakGlass: change({
@@ -94,7 +94,7 @@ export const signInProcedures = router({
     dangerous: true,
   })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.ports.signIn.makeBreakGlass(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.signIn.makeBreakGlass(actorOf(ctx, input.reason))),
 
   acknowledgeBreakGlass: change({
     access: 'operators',
@@ -103,5 +103,7 @@ export const signInProcedures = router({
     dangerous: true,
   })
     .input(z.strictObject({ sessions: z.array(id).max(1_000).optional(), reason }))
-    .mutation(({ ctx, input }) => ctx.ports.signIn.acknowledge(input.sessions, actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.signIn.acknowledge(input.sessions, actorOf(ctx, input.reason)),
+    ),
 });

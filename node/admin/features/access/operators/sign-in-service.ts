@@ -9,18 +9,18 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { bind } from './bind-operator.ts';
 import { acknowledge, breakGlassUses, makeBreakGlass } from './break-glass.ts';
 import { discover, problemOf } from './oidc-client.ts';
-import type { OperatorsPort } from './operators-types.ts';
+import type { OperatorsService } from './operators-types.ts';
 import { sealSecret } from './sealed-values.ts';
-import { endSession, openSessions, type SessionParts, sessionOf } from './sessions.ts';
+import { endSession, openSessions, type SessionDeps, sessionOf } from './sessions.ts';
 import { record } from './sign-in-deps.ts';
-import { factorsOf, type SignInPort, type SignInState } from './sign-in-types.ts';
+import { factorsOf, type SignInService, type SignInState } from './sign-in-types.ts';
 
-export function signInPort(parts: SessionParts, operators: OperatorsPort): SignInPort {
-  const { signIn } = parts.models;
+export function signInService(deps: SessionDeps, operators: OperatorsService): SignInService {
+  const { signIn } = deps.models;
   const perform = async (command: SignInCommand, by: Actor): Promise<void> =>
-    void (await record(parts, signInDecider, SIGN_IN_STREAM, command, by));
+    void (await record(deps, signInDecider, SIGN_IN_STREAM, command, by));
   return {
-    state: () => stateOf(parts, operators),
+    state: () => stateOf(deps, operators),
     async setPolicy(change, by) {
       const before = signIn.settings.policy;
       const { secondFactor = before.secondFactor, confirmDangerous = before.confirmDangerous } = change;
@@ -31,10 +31,10 @@ export function signInPort(parts: SessionParts, operators: OperatorsPort): SignI
       const before = signIn.settings.provider;
       // The secret of one provider is never sent to another.
       const kept = before?.issuer === settings.issuer ? before.secret : null;
-      const secret = given === undefined ? kept : await sealSecret(parts, given);
+      const secret = given === undefined ? kept : await sealSecret(deps, given);
       if (secret === null) throw new AdminRefusal('not-allowed', 'Give the client secret for this provider.');
       const provider = { ...settings, secret };
-      await discover(parts, provider).catch((error: unknown) => {
+      await discover(deps, provider).catch((error: unknown) => {
         throw new AdminRefusal('not-allowed', `The provider cannot be used: ${problemOf(error)}`);
       });
       await perform({ type: 'SetProvider', provider, at: by.atMs }, by);
@@ -44,30 +44,30 @@ export function signInPort(parts: SessionParts, operators: OperatorsPort): SignI
       const { provider, breakGlass } = signIn.settings;
       if ((await operators.credential(id)) === null)
         throw new AdminRefusal('unknown', 'There is no such operator.');
-      if (subject === null) return bind(parts, id, null, by);
+      if (subject === null) return bind(deps, id, null, by);
       if (provider === null) throw new AdminRefusal('not-allowed', 'Set the identity provider first.');
       if (id === breakGlass)
         throw new AdminRefusal('not-allowed', 'This account must work without the provider.');
-      await bind(parts, id, { issuer: provider.issuer, subject }, by);
+      await bind(deps, id, { issuer: provider.issuer, subject }, by);
     },
     async removeFactor({ id, factor }, by) {
       if ((await operators.credential(id)) === null)
         throw new AdminRefusal('unknown', 'There is no such operator.');
       const command = { type: 'RemoveFactor', factor, keeps: null, at: by.atMs } as const;
-      await record(parts, credentialsDecider, credentialsStream(id), command, by);
+      await record(deps, credentialsDecider, credentialsStream(id), command, by);
     },
-    sessions: () => openSessions(parts, operators),
+    sessions: () => openSessions(deps, operators),
     async endSession(id, by) {
-      if (sessionOf(parts, id) === null) throw new AdminRefusal('unknown', 'There is no such session.');
-      return endSession(parts, id, by);
+      if (sessionOf(deps, id) === null) throw new AdminRefusal('unknown', 'There is no such session.');
+      return endSession(deps, id, by);
     },
-    makeBreakGlass: (by) => makeBreakGlass(parts, operators, by),
-    acknowledge: (sessions, by) => acknowledge(parts, sessions, by),
+    makeBreakGlass: (by) => makeBreakGlass(deps, operators, by),
+    acknowledge: (sessions, by) => acknowledge(deps, sessions, by),
   };
 }
 
-async function stateOf(parts: SessionParts, operators: OperatorsPort): Promise<SignInState> {
-  const { signIn } = parts.models;
+async function stateOf(deps: SessionDeps, operators: OperatorsService): Promise<SignInState> {
+  const { signIn } = deps.models;
   const { policy, provider, breakGlass } = signIn.settings;
   const all = (await operators.list()).map(({ id, enabled }) => ({ id, enabled }));
   const withoutSecret = ({ secret: _, ...settings }: NonNullable<typeof provider>) => settings;
@@ -75,9 +75,9 @@ async function stateOf(parts: SessionParts, operators: OperatorsPort): Promise<S
     policy,
     provider: provider && withoutSecret(provider),
     breakGlass: all.find(({ id }) => id === breakGlass) ?? null,
-    breakGlassUses: breakGlassUses(parts),
+    breakGlassUses: breakGlassUses(deps),
     accounts: all
       .filter(({ id }) => id !== breakGlass)
-      .map((one) => ({ ...one, ...factorsOf(signIn, one.id), subject: signIn.subjectOf(one.id) })),
+      .map((item) => ({ ...item, ...factorsOf(signIn, item.id), subject: signIn.subjectOf(item.id) })),
   };
 }

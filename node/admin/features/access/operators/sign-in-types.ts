@@ -32,7 +32,7 @@ export interface SignInState {
   readonly accounts: readonly (Factors & { id: string; enabled: boolean; subject: string | null })[];
 }
 
-export interface SignInPort {
+export interface SignInService {
   state(): Promise<SignInState>;
   /** What is left out stays. */
   setPolicy(change: { [Key in keyof SignInPolicy]?: boolean | undefined }, by: Actor): Promise<SignInPolicy>;

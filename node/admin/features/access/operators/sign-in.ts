@@ -4,22 +4,22 @@ import { randomBytes } from 'node:crypto';
 import { hasFactor } from '#domain/admin/operators/credentials.ts';
 import { isRunning, SESSION_IDLE_MS, type SignInMethod } from '#domain/admin/operators/session.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
-import { seenInCluster } from '#node/admin/server/api/cluster-sync.ts';
+import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import type { Caller } from '#node/admin/server/api/context.ts';
-import { Proofs, type Shown } from './authenticator.ts';
-import { type ProviderSignIn, providerSignIn } from './oidc-sign-in.ts';
-import type { OperatorRow, OperatorsPort } from './operators-types.ts';
+import { Authenticator, type Credentials } from './authenticator.ts';
+import { type OidcSignIn, oidcSignIn } from './oidc-sign-in.ts';
+import type { OperatorRow, OperatorsService } from './operators-types.ts';
 import {
   type Account,
   digestOf,
   endSession,
-  fitsAccount,
   knownSessions,
-  type SessionParts,
+  matchesAccount,
+  type SessionDeps,
   sessionOf,
   stampOf,
 } from './sessions.ts';
-import { ownActor } from './sign-in-deps.ts';
+import { selfActor } from './sign-in-deps.ts';
 
 const TOKEN_BYTES = 32;
 /** Use is recorded this seldom, not for each request. So a session ends up to this much before its idle time is over, never after. */
@@ -43,10 +43,10 @@ interface CommandCode {
 }
 
 export class SignIn {
-  readonly parts: SessionParts;
-  readonly operators: OperatorsPort;
-  readonly proofs: Proofs;
-  readonly provider: ProviderSignIn;
+  readonly parts: SessionDeps;
+  readonly operators: OperatorsService;
+  readonly proofs: Authenticator;
+  readonly provider: OidcSignIn;
   readonly sessions = {
     count: (): number =>
       knownSessions(this.parts).filter(([, session]) => isRunning(session, this.parts.nowMs())).length,
@@ -55,35 +55,35 @@ export class SignIn {
   /** A code is good once, and a command asks several times. */
   readonly #runs = new Map<string, { readonly isProven: Promise<boolean>; usedMs: number }>();
 
-  constructor(parts: SessionParts, operators: OperatorsPort, access: AccessRules) {
+  constructor(deps: SessionDeps, operators: OperatorsService, access: AccessRules) {
     this.#access = access;
-    this.parts = parts;
+    this.parts = deps;
     this.operators = operators;
-    this.proofs = new Proofs(parts, operators);
-    this.provider = providerSignIn(parts, operators);
+    this.proofs = new Authenticator(deps, operators);
+    this.provider = oidcSignIn(deps, operators);
   }
 
-  get counts(): Proofs['counts'] {
+  get counts(): Authenticator['counts'] {
     return this.proofs.counts;
   }
 
   /** Gives the token for the cookie. */
   async open(account: Account, method: SignInMethod, address: string, provenAtMs: number): Promise<string> {
-    const { parts } = this;
+    const { parts: deps } = this;
     const token = randomBytes(TOKEN_BYTES).toString('base64url');
-    const [operator, at] = [account.id, parts.nowMs()];
-    const { generation } = parts.models.signIn.credentialsOf(operator);
-    const opening = { operator, method, address, stamp: stampOf(parts, account), generation };
+    const [operator, at] = [account.id, deps.nowMs()];
+    const { generation } = deps.models.signIn.credentialsOf(operator);
+    const opening = { operator, method, address, stamp: stampOf(deps, account), generation };
     const event = { type: 'OperatorSignedIn', ...opening, provenAt: Math.min(provenAtMs, at), at } as const;
     this.counts.signedIn += 1;
-    parts.log[method === 'break-glass' ? 'warn' : 'info']({ operator, address, method }, 'signed in');
-    await parts.outbox.add({ id: digestOf(token), event, by: ownActor(operator, at) });
+    deps.log[method === 'break-glass' ? 'warn' : 'info']({ operator, address, method }, 'signed in');
+    await deps.outbox.add({ id: digestOf(token), event, by: selfActor(operator, at) });
     return token;
   }
 
   /** The operator of this session has proven again who they are. */
   async confirm(id: string, operator: string, method: SignInMethod): Promise<void> {
-    const by = ownActor(operator, this.parts.nowMs());
+    const by = selfActor(operator, this.parts.nowMs());
     await this.parts.outbox.add({ id, event: { type: 'OperatorConfirmed', method, at: by.atMs }, by });
   }
 
@@ -91,22 +91,22 @@ export class SignIn {
     const id = digestOf(token);
     const session = sessionOf(this.parts, id);
     if (session?.isEnded === false)
-      await endSession(this.parts, id, ownActor(session.operator, this.parts.nowMs()));
+      await endSession(this.parts, id, selfActor(session.operator, this.parts.nowMs()));
   }
 
   /** With today's roles; null when the session has ended. `active` false: the page asked by itself, nobody is there. */
   async callerOf(token: string, active: boolean): Promise<Caller | null> {
-    const { parts } = this;
+    const { parts: deps } = this;
     const id = digestOf(token);
-    if (sessionOf(parts, id) === null) await seenInCluster(parts); // Another gateway may have opened it just now.
-    const account = await this.operators.credential(sessionOf(parts, id)?.operator ?? '');
-    const [session, at] = [sessionOf(parts, id), parts.nowMs()];
-    if (!session || !account || !isRunning(session, at) || !fitsAccount(parts, id, session, account))
+    if (sessionOf(deps, id) === null) await waitForCluster(deps); // Another gateway may have opened it just now.
+    const account = await this.operators.credential(sessionOf(deps, id)?.operator ?? '');
+    const [session, at] = [sessionOf(deps, id), deps.nowMs()];
+    if (!session || !account || !isRunning(session, at) || !matchesAccount(deps, id, session, account))
       return null;
     if (active && at - session.usedAt >= USE_RECORDED_EVERY_MS) {
-      void parts.outbox.add({ id, event: { type: 'OperatorSessionUsed', at }, by: ownActor(account.id, at) });
+      void deps.outbox.add({ id, event: { type: 'OperatorSessionUsed', at }, by: selfActor(account.id, at) });
     }
-    const confirmsDangerous = parts.models.signIn.settings.policy.confirmDangerous;
+    const confirmsDangerous = deps.models.signIn.settings.policy.confirmDangerous;
     return {
       ...this.#caller(account, session.method),
       session: { id, isRecent: at - session.provenAt <= RECENT_MS, confirmsDangerous },
@@ -136,7 +136,7 @@ export class SignIn {
   }
 
   /** An operator who agrees, within the request of another one; null when something is wrong. */
-  async secondPerson(shown: Shown, address: string): Promise<Caller | null> {
+  async secondPerson(shown: Credentials, address: string): Promise<Caller | null> {
     const result = await this.proofs.besideSession(shown, address);
     const isPerson = result.kind === 'proven' && result.method !== 'break-glass';
     return isPerson ? this.#caller(result.account, result.method) : null;

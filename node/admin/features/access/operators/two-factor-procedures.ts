@@ -14,12 +14,12 @@ import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
 import { isOwnAccount, ownSession } from './own-session.ts';
-import { openTicket, sealSecret, ticketOf } from './sealed-values.ts';
+import { openTicket, sealSecret, sealTicket } from './sealed-values.ts';
 import { record } from './sign-in-deps.ts';
 import { factorsOf } from './sign-in-types.ts';
 
 const ticket = z.string().max(1_000);
-export const passkeyAnswer = z.strictObject({ challenge: ticket, told: z.string().max(12_000) });
+export const passkeyResponse = z.strictObject({ challenge: ticket, told: z.string().max(12_000) });
 /** `app`, `all`, or the id of a passkey. */
 export const factorName = z.string().min(1).max(4_000);
 export const pageOrigin = z
@@ -33,14 +33,14 @@ function changing(ctx: AdminContext) {
   // Whoever handed out the first password could otherwise leave a passkey of their own behind.
   if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'Set a password of your own first.');
   if (!ctx.caller?.session?.isRecent) throw needsConfirmation();
-  const { parts } = ctx.signIn;
+  const { parts: deps } = ctx.signIn;
   const perform = (command: CredentialsCommand) =>
-    record(parts, credentialsDecider, credentialsStream(operator), command, actorOf(ctx, ''));
+    record(deps, credentialsDecider, credentialsStream(operator), command, actorOf(ctx, ''));
   return {
-    parts,
+    parts: deps,
     operator,
     keeps: id,
-    at: parts.nowMs(),
+    at: deps.nowMs(),
     perform,
     /** The codes are shown now and never again; none, where those that were made before still count. */
     async withCodes(command: (digests: readonly string[]) => CredentialsCommand) {
@@ -53,7 +53,7 @@ function changing(ctx: AdminContext) {
 
 const tooLate = (): AdminRefusal => new AdminRefusal('expired', 'This took too long. Begin again.');
 
-export const ownFactorProcedures = {
+export const twoFactorProcedures = {
   factors: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     ({ ctx }) => factorsOf(ctx.signIn.parts.models.signIn, ownSession(ctx).operator),
   ),
@@ -66,10 +66,10 @@ export const ownFactorProcedures = {
   })
     .input(z.strictObject({ host: line(253) }))
     .mutation(async ({ ctx, input }) => {
-      const { parts, operator } = changing(ctx);
+      const { parts: deps, operator } = changing(ctx);
       const secret = newTotpSecret();
       const picture = await qrCodeImage(totpUri(secret, `Sealgate ${input.host}`, operator));
-      return { secret, picture, ticket: await ticketOf(parts, 'app', { operator, secret }) };
+      return { secret, picture, ticket: await sealTicket(deps, 'app', { operator, secret }) };
     }),
 
   addApp: change({
@@ -79,17 +79,17 @@ export const ownFactorProcedures = {
   })
     .input(z.strictObject({ ticket, code: z.string().max(40) }))
     .mutation(async ({ ctx, input }) => {
-      const { parts, operator, keeps, at, withCodes } = changing(ctx);
-      const begun = await openTicket(parts, 'app', input.ticket);
-      if (begun?.operator !== operator) throw tooLate();
-      const step = totpStepOf(begun.secret, input.code, 0, at);
+      const { parts: deps, operator, keeps, at, withCodes } = changing(ctx);
+      const started = await openTicket(deps, 'app', input.ticket);
+      if (started?.operator !== operator) throw tooLate();
+      const step = totpStepOf(started.secret, input.code, 0, at);
       if (step === null) {
         throw new AdminRefusal(
           'wrong-code',
           'The code is wrong. Check the clock of the telephone, and try the next one.',
         );
       }
-      const secret = await sealSecret(parts, begun.secret);
+      const secret = await sealSecret(deps, started.secret);
       return withCodes((digests) => ({ type: 'AddApp', secret, step, digests, keeps, at }));
     }),
 
@@ -98,16 +98,16 @@ export const ownFactorProcedures = {
     scope: 'organisation',
     discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
   })
-    .input(passkeyAnswer.extend({ name: line(60).min(1), page: pageOrigin }))
-    .mutation(async ({ ctx, input: { challenge, told, name, page } }) => {
-      const { parts, keeps, at, withCodes } = changing(ctx);
-      if ((await openTicket(parts, 'challenge', challenge)) === null) throw tooLate();
-      const made = newPasskey(told, challenge, placeOf(page), at);
+    .input(passkeyResponse.extend({ name: line(60).min(1), page: pageOrigin }))
+    .mutation(async ({ ctx, input: { challenge, told: response, name, page } }) => {
+      const { parts: deps, keeps, at, withCodes } = changing(ctx);
+      if ((await openTicket(deps, 'challenge', challenge)) === null) throw tooLate();
+      const made = newPasskey(response, challenge, placeOf(page), at);
       if (made === null || made.id === 'app' || made.id === 'all') {
         throw new AdminRefusal('malformed', 'This is no passkey that was made for this page.');
       }
       // Web Authentication §7.1: an id that somebody has already is refused.
-      if (parts.models.signIn.whoHas(({ passkeys }) => passkeys.some(({ id }) => id === made.id)) !== null) {
+      if (deps.models.signIn.whoHas(({ passkeys }) => passkeys.some(({ id }) => id === made.id)) !== null) {
         throw new AdminRefusal('already-known', 'This passkey is set up already.');
       }
       const passkey = { id: made.id, publicKey: made.publicKey, name, origin: page };

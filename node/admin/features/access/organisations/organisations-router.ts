@@ -10,28 +10,28 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { OrganisationsPort } from './organisations-types.ts';
+import type { OrganisationsService } from './organisations-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly organisations: OrganisationsPort;
+  interface AdminServices {
+    readonly organisations: OrganisationsService;
   }
 }
 
-export const organisationsProcedures = router({
+export const organisationsRouter = router({
   list: read({ access: 'signed-in', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.organisations.list(),
+    ({ ctx }) => ctx.services.organisations.list(),
   ),
 
   add: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
     .input(z.strictObject({ name: organisationName, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.organisations.add)),
+    .mutation(forwardTo((services) => services.organisations.add)),
 
   remove: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
     .input(z.strictObject({ name: organisationName, reason }))
-    .mutation(forwardTo((ports) => ports.organisations.remove)),
+    .mutation(forwardTo((services) => services.organisations.remove)),
 
   giveDomain: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
     .input(z.strictObject({ domain: line(253), organisation: organisationName, reason }))
-    .mutation(forwardTo((ports) => ports.organisations.giveDomain)),
+    .mutation(forwardTo((services) => services.organisations.giveDomain)),
 });

@@ -8,11 +8,11 @@ import { organisationDecider, organisationStream } from '#domain/users/organisat
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
-import type { OrganisationRow, OrganisationsPort } from './organisations-types.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { OrganisationRow, OrganisationsService } from './organisations-types.ts';
 
-export function organisationsPort(parts: PortParts): OrganisationsPort {
-  const { organisations, people, policy, operators } = parts.models;
+export function organisationsService(deps: ServiceDeps): OrganisationsService {
+  const { organisations, people, policy, operators } = deps.models;
   const isOfAnother = (address: string, name: string): boolean =>
     ![null, name].includes(people.organisationOf(address));
   const rowOf = (name: string): OrganisationRow => {
@@ -20,10 +20,12 @@ export function organisationsPort(parts: PortParts): OrganisationsPort {
     const common = ownRules ? undefined : policy.published?.book;
     return {
       name,
-      domains: [...people.domains()].filter((one) => one.organisation === name).map(({ domain }) => domain),
+      domains: [...people.domains()].filter((item) => item.organisation === name).map(({ domain }) => domain),
       ownRules,
       readElsewhere: common ? otherReaders(common).filter((address) => isOfAnother(address, name)) : [],
-      operators: [...operators.all()].filter((one) => one.organisation === name).map((one) => one.operatorId),
+      operators: [...operators.all()]
+        .filter((item) => item.organisation === name)
+        .map((item) => item.operatorId),
     };
   };
   /** Those of a new gateway. */
@@ -32,9 +34,9 @@ export function organisationsPort(parts: PortParts): OrganisationsPort {
     // The log takes what has the same id for the same wish, given twice.
     const as = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
     const save = { type: 'SaveRuleBookDraft' as const, book: DEFAULT_RULE_BOOK, at: by.atMs };
-    await perform(parts, ruleBookDecider, stream, save, as('draft'));
+    await perform(deps, ruleBookDecider, stream, save, as('draft'));
     await perform(
-      parts,
+      deps,
       ruleBookDecider,
       stream,
       { type: 'PublishRuleBookDraft', at: by.atMs },
@@ -47,12 +49,12 @@ export function organisationsPort(parts: PortParts): OrganisationsPort {
     },
     async add({ name }, by) {
       const command = { type: 'AddOrganisation' as const, name, at: by.atMs };
-      await perform(parts, organisationDecider, organisationStream(name), command, by);
+      await perform(deps, organisationDecider, organisationStream(name), command, by);
       // Those of another company may send copies of mail to its archive and its people.
       if (policy.of(name).published === null) await publishFirstRules(name, by);
     },
     async remove({ name }, by) {
-      const { domains, operators: theirs } = rowOf(knownOrganisation(parts.models, name));
+      const { domains, operators: theirs } = rowOf(knownOrganisation(deps.models, name));
       const left = [...domains, ...theirs];
       if (left.length > 0)
         throw new AdminRefusal(
@@ -60,12 +62,12 @@ export function organisationsPort(parts: PortParts): OrganisationsPort {
           `It still has ${left.join(', ')}. Give these to another one first.`,
         );
       const command = { type: 'RemoveOrganisation' as const, at: by.atMs };
-      await perform(parts, organisationDecider, organisationStream(name), command, by);
+      await perform(deps, organisationDecider, organisationStream(name), command, by);
     },
     async giveDomain({ domain, organisation }, by) {
-      const chosen = knownOrganisation(parts.models, organisation);
+      const chosen = knownOrganisation(deps.models, organisation);
       const command = { type: 'ChooseOrganisation' as const, organisation: chosen, at: by.atMs };
-      await perform(parts, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+      await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
     },
   };
 }

@@ -13,7 +13,7 @@ export interface OrganisationRow {
   readonly operators: readonly string[];
 }
 
-export interface OrganisationsPort {
+export interface OrganisationsService {
   /** The first one first. */
   list(): Promise<readonly OrganisationRow[]>;
   add(request: { name: string }, by: Actor): Promise<void>;

@@ -5,21 +5,21 @@
 
 import type {
   CertificateRow,
-  CertificatesPort,
+  CertificatesService,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { page } from '#node/admin/server/api/service-deps.ts';
+import { paginate } from '#node/admin/server/api/service-deps.ts';
 import { notFound, type Scope } from './scope.ts';
 import { whole } from './scoped-users.ts';
 
 type ScopedCertificates = Pick<
-  CertificatesPort,
+  CertificatesService,
   'list' | 'get' | 'export' | 'revoke' | 'renewKey' | 'createKeys'
 >;
 
-export function scopedCertificates(certificates: CertificatesPort, scope: Scope): ScopedCertificates {
+export function scopedCertificates(certificates: CertificatesService, scope: Scope): ScopedCertificates {
   const isTheirs = ({ kind, addresses }: CertificateRow): boolean =>
     kind === 'own' && addresses.length > 0 && addresses.every(scope.has);
-  const get: CertificatesPort['get'] = async (id) => {
+  const get: CertificatesService['get'] = async (id) => {
     const found = await certificates.get(id);
     return found && isTheirs(found) ? found : null;
   };
@@ -30,7 +30,7 @@ export function scopedCertificates(certificates: CertificatesPort, scope: Scope)
     get,
     async list(request) {
       const { rows } = await certificates.list(whole(request));
-      return page(rows.filter(isTheirs), { ...request, order: undefined }); // Sorted already.
+      return paginate(rows.filter(isTheirs), { ...request, order: undefined }); // Sorted already.
     },
     async export(request) {
       await theirs(request.id);

@@ -1,10 +1,10 @@
 /** Deputies as the operators of one organisation see and appoint them. */
-import type { DeputiesPort } from '#node/admin/features/users/users/delegates-types.ts';
+import type { DelegatesService } from '#node/admin/features/users/users/delegates-types.ts';
 import { notFound, type Scope } from './scope.ts';
 
 const NO_PERSON = 'There is no person with this address.';
 
-export function scopedDeputies(deputies: DeputiesPort, scope: Scope): DeputiesPort {
+export function scopedDelegates(deputies: DelegatesService, scope: Scope): DelegatesService {
   const ours = (...addresses: string[]): void => {
     if (!addresses.every(scope.hasTyped)) throw notFound(NO_PERSON);
   };

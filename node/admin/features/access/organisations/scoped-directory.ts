@@ -3,7 +3,10 @@ import type { DirectoryNames } from '#domain/policy/directory-names.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { Scope } from './scope.ts';
 
-export function namesWithin({ directory }: Pick<ReadModels, 'directory'>, scope: Scope): DirectoryNames {
+export function scopedDirectoryNames(
+  { directory }: Pick<ReadModels, 'directory'>,
+  scope: Scope,
+): DirectoryNames {
   const groups = new Set<string>();
   const attributes = new Map<string, Set<string>>();
   for (const { entries } of directory.lists()) {

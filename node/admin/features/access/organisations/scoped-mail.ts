@@ -7,11 +7,11 @@ import type { TraceView } from '#node/admin/features/mail/messages/cluster-trace
 import type { MailParts } from '#node/admin/features/mail/messages/trace-records.ts';
 import { foundByTerms } from '#node/admin/features/mail/messages/trace-search.ts';
 import { termsOf } from '#node/admin/features/mail/messages/trace-terms.ts';
-import type { HeldAct, QueuePort } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { HeldAct, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { notFound, type Scope } from './scope.ts';
 
 /** What is found is compared once more with what is seen: a search must not tell who else got the mail. */
-export const mailsWithin = (scope: Scope): TraceView => ({
+export const scopedTraceView = (scope: Scope): TraceView => ({
   of: (parts) => partsWithin(parts, scope),
   isFoundBy: (request, spoolId, parts) => foundByTerms(request, spoolId, termsOf(parts)),
 });
@@ -28,7 +28,7 @@ function partsWithin(parts: MailParts, scope: Scope): MailParts | null {
   const all = received?.recipients ?? decided?.recipients.map(({ recipient }) => recipient) ?? [];
   const addresses = new Set(seen?.map(({ recipient }) => recipient) ?? all.filter(mayBeTheirs));
   if (addresses.size === 0) return null;
-  const copies = new Set(seen?.flatMap((one) => one.copies.map(({ queueId }) => queueId)) ?? []);
+  const copies = new Set(seen?.flatMap((item) => item.copies.map(({ queueId }) => queueId)) ?? []);
   // A report to the sender names all for whom the mail came back.
   const isWhole = all.every((address) => addresses.has(address));
   return {
@@ -47,20 +47,20 @@ const NOT_HELD = 'This mail is not held, or not any more.';
 const ROWS_MAX = 500;
 const ANY = { search: '', kind: null, rule: '', sender: '', recipient: '', beforeMs: null, limit: ROWS_MAX };
 
-type ScopedQueue = Pick<QueuePort, 'held' | 'heldEverywhere' | 'outline' | 'act' | 'actOnMany'>;
+type ScopedQueue = Pick<QueueService, 'held' | 'heldEverywhere' | 'outline' | 'act' | 'actOnMany'>;
 
 /** Only what is held: the queue is the gateway's own business. */
-export function scopedQueue(queue: QueuePort, { organisation }: Scope): ScopedQueue {
-  const heldEverywhere: QueuePort['heldEverywhere'] = async (question) => {
-    const found = await queue.heldEverywhere({ ...question, organisation });
+export function scopedQueue(queue: QueueService, { organisation }: Scope): ScopedQueue {
+  const heldEverywhere: QueueService['heldEverywhere'] = async (query) => {
+    const found = await queue.heldEverywhere({ ...query, organisation });
     return { ...found, rows: found.rows.filter((row) => row.organisation === organisation) };
   };
   /** An id may be shortened: it is looked for among theirs, and the whole one is passed on. */
-  const theirs = async (typed: string): Promise<string> => {
-    const { rows } = await heldEverywhere({ ...ANY, search: typed });
-    const [one, another] = rows.filter(({ holdId }) => holdId.startsWith(typed));
-    if (!one || another) throw notFound(NOT_HELD);
-    return one.holdId;
+  const theirs = async (input: string): Promise<string> => {
+    const { rows } = await heldEverywhere({ ...ANY, search: input });
+    const [item, another] = rows.filter(({ holdId }) => holdId.startsWith(input));
+    if (!item || another) throw notFound(NOT_HELD);
+    return item.holdId;
   };
   const held = (act: string): HeldAct => {
     if (act === 'retry' || act === 'stop' || act === 'remove') throw notFound(NOT_HELD);
@@ -69,7 +69,7 @@ export function scopedQueue(queue: QueuePort, { organisation }: Scope): ScopedQu
   return {
     heldEverywhere,
     held: async () => (await queue.held()).filter((row) => row.organisation === organisation),
-    outline: async (typed) => queue.outline(await theirs(typed)),
+    outline: async (input) => queue.outline(await theirs(input)),
     act: async (request, by) =>
       queue.act({ ...request, act: held(request.act), id: await theirs(request.id) }, by),
     async actOnMany(request, by) {

@@ -1,8 +1,8 @@
 /** The rule book of one organisation, for its own operators: whatever they ask for, it is theirs. */
-import type { PolicyPort } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { PolicyService } from '#node/admin/features/policy/rules/policy-types.ts';
 import { notFound, type Scope } from './scope.ts';
 
-export function scopedPolicy(policy: PolicyPort, { organisation }: Scope): PolicyPort {
+export function scopedPolicy(policy: PolicyService, { organisation }: Scope): PolicyService {
   const theirs = <R extends { readonly organisation?: string | undefined }>(request: R) => {
     if (request.organisation !== undefined && request.organisation !== organisation)
       throw notFound('There is no organisation of this name.');

@@ -3,56 +3,56 @@
  * there for them; they may call only procedures declared with `scope: 'organisation'`.
  */
 import type { StoredEvent } from '#consensus/event-log.ts';
-import { auditReader } from '#node/admin/features/audit/log/audit-service.ts';
+import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
 import {
-  type AllTraces,
-  type AskGateways,
-  allTraces,
+  type ClusterTraces,
+  clusterTraces,
+  type QueryGateways,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { AdminPorts } from '#node/admin/server/api/context.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type Scope, scopeOf } from './scope.ts';
 import { scopedCertificates } from './scoped-certificates.ts';
-import { scopedDeputies } from './scoped-delegates.ts';
-import { namesWithin } from './scoped-directory.ts';
-import { mailsWithin, scopedQueue } from './scoped-mail.ts';
+import { scopedDelegates } from './scoped-delegates.ts';
+import { scopedDirectoryNames } from './scoped-directory.ts';
+import { scopedQueue, scopedTraceView } from './scoped-mail.ts';
 import { scopedPolicy } from './scoped-policy.ts';
-import { scopedPdf, scopedPeople } from './scoped-users.ts';
+import { scopedPdf, scopedUsers } from './scoped-users.ts';
 
-export interface Reach {
-  readonly ports: AdminPorts;
-  readonly trace: AllTraces;
+export interface ServiceView {
+  readonly services: AdminServices;
+  readonly trace: ClusterTraces;
 }
 
-export function scopedReach(
-  { ports }: Pick<Reach, 'ports'>,
-  { models, ledger, past }: Pick<PortParts, 'models' | 'ledger' | 'past'>,
-  ask: AskGateways,
-): (organisation: string) => Reach {
+export function scopedServices(
+  { services }: Pick<ServiceView, 'services'>,
+  { models, ledger, past }: Pick<ServiceDeps, 'models' | 'ledger' | 'past'>,
+  ask: QueryGateways,
+): (organisation: string) => ServiceView {
   return (organisation) => {
     const scope = scopeOf(models, organisation, past?.today);
-    const within: Partial<{ [Topic in keyof AdminPorts]: Partial<AdminPorts[Topic]> | null }> = {
+    const within: Partial<{ [Topic in keyof AdminServices]: Partial<AdminServices[Topic]> | null }> = {
       // Of these only the own password is set, by the session.
-      operators: { setPassword: ports.operators.setPassword },
+      operators: { setPassword: services.operators.setPassword },
       organisations: {
-        list: async () => (await ports.organisations.list()).filter(({ name }) => name === organisation),
+        list: async () => (await services.organisations.list()).filter(({ name }) => name === organisation),
       },
-      tokens: ports.tokens, // Its procedures look at the caller's organisation.
-      disclose: ports.disclose,
-      queue: scopedQueue(ports.queue, scope),
-      directory: { names: async () => namesWithin(models, scope) },
-      people: scopedPeople(ports.people, scope),
-      deputies: scopedDeputies(ports.deputies, scope),
-      certificates: scopedCertificates(ports.certificates, scope),
-      policy: scopedPolicy(ports.policy, scope),
-      pdf: scopedPdf(ports.pdf, scope),
-      audit: auditReader(ledger, models, (event) => isAbout(event, scope, models)),
-      past: ports.past,
+      tokens: services.tokens, // Its procedures look at the caller's organisation.
+      disclose: services.disclose,
+      queue: scopedQueue(services.queue, scope),
+      directory: { names: async () => scopedDirectoryNames(models, scope) },
+      people: scopedUsers(services.people, scope),
+      deputies: scopedDelegates(services.deputies, scope),
+      certificates: scopedCertificates(services.certificates, scope),
+      policy: scopedPolicy(services.policy, scope),
+      pdf: scopedPdf(services.pdf, scope),
+      audit: auditService(ledger, models, (event) => isAbout(event, scope, models)),
+      past: services.past,
       mailbox: null,
     };
-    const trace = allTraces(ask, mailsWithin(scope));
-    return { ports: within as AdminPorts, trace };
+    const trace = clusterTraces(ask, scopedTraceView(scope));
+    return { services: within as AdminServices, trace };
   };
 }
 

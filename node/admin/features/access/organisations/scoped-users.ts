@@ -2,11 +2,11 @@
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isAnySender } from '#domain/partners/pdf/pdf-pair.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
-import type { PdfAdminPort, PdfPair } from '#node/admin/features/partners/pdf/pdf-types.ts';
-import { peopleIn } from '#node/admin/features/users/users/user-list.ts';
-import type { PeoplePort } from '#node/admin/features/users/users/users-types.ts';
+import type { PdfPair, PdfService } from '#node/admin/features/partners/pdf/pdf-types.ts';
+import { parseUserList } from '#node/admin/features/users/users/user-list.ts';
+import type { UsersService } from '#node/admin/features/users/users/users-types.ts';
 import { AdminRefusal, type PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { page } from '#node/admin/server/api/service-deps.ts';
+import { paginate } from '#node/admin/server/api/service-deps.ts';
 import { notFound, type Scope } from './scope.ts';
 
 const NOT_OURS = 'This is not one of our mail domains.';
@@ -20,8 +20,8 @@ export const whole = <R extends PageRequest>(request: R): R => ({
   pageRows: Number.MAX_SAFE_INTEGER,
 });
 
-type ScopedPeople = Pick<
-  PeoplePort,
+type ScopedUsers = Pick<
+  UsersService,
   | 'list'
   | 'enroll'
   | 'enrollList'
@@ -32,7 +32,7 @@ type ScopedPeople = Pick<
   | 'setPublished'
 >;
 
-export function scopedPeople(people: PeoplePort, scope: Scope): ScopedPeople {
+export function scopedUsers(people: UsersService, scope: Scope): ScopedUsers {
   const domain = (name: string): void => {
     if (!scope.hasDomain(name)) throw notFound(NOT_OURS);
   };
@@ -43,7 +43,7 @@ export function scopedPeople(people: PeoplePort, scope: Scope): ScopedPeople {
   return {
     async list(request) {
       const { rows } = await people.list(whole(request));
-      return page(
+      return paginate(
         rows.filter(({ address }) => scope.has(address)),
         request,
       );
@@ -53,7 +53,8 @@ export function scopedPeople(people: PeoplePort, scope: Scope): ScopedPeople {
       await people.enroll(request, by);
     },
     async enrollList(request, by) {
-      for (const { address } of peopleIn(request.bytes)) if (parseMailbox(address).ok) mayEnroll(address);
+      for (const { address } of parseUserList(request.bytes))
+        if (parseMailbox(address).ok) mayEnroll(address);
       return people.enrollList(request, by);
     },
     async withdraw(request, by) {
@@ -77,12 +78,12 @@ export function scopedPeople(people: PeoplePort, scope: Scope): ScopedPeople {
 }
 
 type ScopedPdf = Pick<
-  PdfAdminPort,
+  PdfService,
   'pairs' | 'pair' | 'show' | 'reset' | 'resendNotice' | 'templates' | 'setTemplate' | 'removeTemplate'
 >;
 
 /** A password that all senders share is of no sender: it is left to the operators of the gateway. */
-export function scopedPdf(pdf: PdfAdminPort, scope: Scope): ScopedPdf {
+export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
   const isTheirs = ({ sender }: PdfPair): boolean => !isAnySender(sender) && scope.hasTyped(sender);
   const theirs = (pair: PdfPair): void => {
     if (!isTheirs(pair)) throw notFound(NO_PAIR);
@@ -93,7 +94,7 @@ export function scopedPdf(pdf: PdfAdminPort, scope: Scope): ScopedPdf {
   return {
     async pairs(request) {
       const { rows } = await pdf.pairs(whole(request));
-      return page(
+      return paginate(
         rows.filter(({ sender }) => scope.has(sender)),
         request,
       );

@@ -3,11 +3,11 @@ import { z } from 'zod';
 import { OWN_ROLE_NAME } from '#domain/admin/operators/role.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { RolesPort } from './roles-types.ts';
+import type { RolesService } from './roles-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly roles: RolesPort;
+  interface AdminServices {
+    readonly roles: RolesService;
   }
 }
 
@@ -17,19 +17,19 @@ const permissions = z
   .min(1)
   .max(PERMISSIONS.length);
 
-export const rolesProcedures = router({
+export const rolesRouter = router({
   list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
     async ({ ctx }) => ({
-      roles: await ctx.ports.roles.list(),
+      roles: await ctx.services.roles.list(),
       permissions: PERMISSIONS.map((permission) => ({ ...permission })),
     }),
   ),
 
   set: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ name, permissions, reason }))
-    .mutation(forwardTo((ports) => ports.roles.set)),
+    .mutation(forwardTo((services) => services.roles.set)),
 
   remove: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ name, reason }))
-    .mutation(forwardTo((ports) => ports.roles.remove)),
+    .mutation(forwardTo((services) => services.roles.remove)),
 });

@@ -1,23 +1,23 @@
 /** Custom roles from the read models; changes by their decider. */
 import { ownRoleDecider, ownRoleStream } from '#domain/admin/operators/role.ts';
-import { type PortParts, perform, seen } from '#node/admin/server/api/service-deps.ts';
-import type { RolesPort } from './roles-types.ts';
+import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { RolesService } from './roles-types.ts';
 
-export function rolesPort(parts: PortParts): RolesPort {
-  const { operators, ownRoles } = parts.models;
+export function rolesService(deps: ServiceDeps): RolesService {
+  const { operators, ownRoles } = deps.models;
   const holders = (name: string): string[] =>
-    [...operators.all()].filter((one) => one.ownRoles?.includes(name)).map(({ operatorId }) => operatorId);
+    [...operators.all()].filter((item) => item.ownRoles?.includes(name)).map(({ operatorId }) => operatorId);
   return {
     list: async () =>
       [...ownRoles.all].map(([name, permissions]) => ({ name, permissions, operators: holders(name) })),
     async set({ name, permissions }, by) {
       const command = { type: 'DefineRole' as const, name, permissions, at: by.atMs };
-      await perform(parts, ownRoleDecider, ownRoleStream(name), command, by);
+      await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);
     },
     async remove({ name }, by) {
-      await seen(parts); // Who got it on another gateway just now counts.
+      await awaitReadModels(deps); // Who got it on another gateway just now counts.
       const command = { type: 'RemoveRole' as const, holders: holders(name).length, at: by.atMs };
-      await perform(parts, ownRoleDecider, ownRoleStream(name), command, by);
+      await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);
     },
   };
 }

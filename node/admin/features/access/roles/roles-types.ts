@@ -8,7 +8,7 @@ export interface OwnRoleRow {
   readonly operators: readonly string[];
 }
 
-export interface RolesPort {
+export interface RolesService {
   list(): Promise<readonly OwnRoleRow[]>;
   /** Makes or changes it; whoever has it gains and loses with the next request. */
   set(request: { name: string; permissions: readonly string[] }, by: Actor): Promise<void>;

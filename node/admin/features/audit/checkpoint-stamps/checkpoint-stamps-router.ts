@@ -13,28 +13,28 @@ export interface CheckpointStampsState {
   readonly hasUnstamped: boolean;
 }
 
-export interface CheckpointStampsPort {
+export interface CheckpointStampsService {
   state(): Promise<CheckpointStampsState>;
   /** Refused without a time stamp server. */
   choose(request: { everyMinutes: number | null }, by: Actor): Promise<void>;
 }
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly checkpointStamps: CheckpointStampsPort;
+  interface AdminServices {
+    readonly checkpointStamps: CheckpointStampsService;
   }
 }
 
 const EVERY_MINUTES_MAX = 7 * 24 * 60;
 
-export const checkpointStampsProcedures = router({
+export const checkpointStampsRouter = router({
   state: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.checkpointStamps.state(),
+    ({ ctx }) => ctx.services.checkpointStamps.state(),
   ),
 
   choose: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({ everyMinutes: z.number().int().min(1).max(EVERY_MINUTES_MAX).nullable(), reason }),
     )
-    .mutation(forwardTo((ports) => ports.checkpointStamps.choose)),
+    .mutation(forwardTo((services) => services.checkpointStamps.choose)),
 });

@@ -2,12 +2,12 @@
 import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { CheckpointStampsPort } from './checkpoint-stamps-router.ts';
+import type { CheckpointStampsService } from './checkpoint-stamps-router.ts';
 
-export function checkpointStampsPort(parts: PortParts): CheckpointStampsPort {
-  const { checkpointStamps, timeStamps } = parts.models;
+export function checkpointStampsService(deps: ServiceDeps): CheckpointStampsService {
+  const { checkpointStamps, timeStamps } = deps.models;
   return {
     async state() {
       const { everyMinutes, stamps, hasUnstamped } = checkpointStamps;
@@ -22,7 +22,7 @@ export function checkpointStampsPort(parts: PortParts): CheckpointStampsPort {
       if (everyMinutes !== null && timeStamps.servers.length === 0)
         throw new AdminRefusal('not-allowed', 'There is no time stamp server. Add one first.');
       const command = { type: 'ChooseCheckpointStamps', everyMinutes, at: by.atMs } as const;
-      await perform(parts, stampPolicyDecider, STAMP_POLICY_STREAM, command, by);
+      await perform(deps, stampPolicyDecider, STAMP_POLICY_STREAM, command, by);
     },
   };
 }

@@ -11,16 +11,16 @@ import {
 } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { type PortParts, seen } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { askTimeStamp, type TimeStampPorts } from '#node/pki/time-stamps/time-stamp-client.ts';
 import { appendSurely, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
 
-const AGAIN_MS = MINUTE_MS; // After a failure.
+const RETRY_MS = MINUTE_MS; // After a failure.
 
-type StampingParts = PortParts & Omit<TimeStampPorts, 'keys'>;
+type StampingDeps = ServiceDeps & Omit<TimeStampPorts, 'keys'>;
 
-export function stampLook(parts: StampingParts, leads: () => Promise<boolean>): () => Promise<void> {
-  const { ledger, models, nowMs } = parts;
+export function checkpointStampJob(deps: StampingDeps, leads: () => Promise<boolean>): () => Promise<void> {
+  const { ledger, models, nowMs } = deps;
   let tried = { atMs: Number.NEGATIVE_INFINITY, servers: models.timeStamps.servers };
   return async () => {
     const { everyMinutes, stamps, hasUnstamped } = models.checkpointStamps;
@@ -29,17 +29,17 @@ export function stampLook(parts: StampingParts, leads: () => Promise<boolean>): 
     // A clock that was set back must not keep it waiting.
     const isRecent = (atMs: number, withinMs: number): boolean => Math.abs(nowMs() - atMs) < withinMs;
     if (stamps.last && isRecent(stamps.last.at, everyMinutes * MINUTE_MS)) return;
-    if (servers === tried.servers && isRecent(tried.atMs, AGAIN_MS)) return;
+    if (servers === tried.servers && isRecent(tried.atMs, RETRY_MS)) return;
     if (!(await ledger.status()).writable || !(await leads())) return;
     tried = { atMs: nowMs(), servers };
-    const command = await stampHead(parts);
+    const command = await stampHead(deps);
     // By the read model: the stream is long, and each event of it large.
     const decision = stampsDecider.decide(command, stamps);
     const [event] = decision.kind === 'accepted' ? decision.events : [];
     if (!event) return;
     const meta = {
       requestId: randomUUID(),
-      actor: `node/${parts.settings.node}`,
+      actor: `node/${deps.settings.node}`,
       reason: '',
       atMs: event.at,
     };
@@ -47,28 +47,25 @@ export function stampLook(parts: StampingParts, leads: () => Promise<boolean>): 
     await appendSurely(ledger, [draft], { stream: STAMPS_STREAM, version: stamps.version }).catch((error) => {
       if (errorCode(error) !== 'version-conflict') throw error; // Else another gateway was first.
     });
-    await seen(parts);
+    await awaitReadModels(deps);
   };
 }
 
 /** By the first server that does it. */
-async function stampHead(parts: StampingParts): Promise<StampCommand> {
-  const [{ clusterId }, { position, hash }] = await Promise.all([
-    parts.ledger.identity(),
-    parts.ledger.head(),
-  ]);
+async function stampHead(deps: StampingDeps): Promise<StampCommand> {
+  const [{ clusterId }, { position, hash }] = await Promise.all([deps.ledger.identity(), deps.ledger.head()]);
   const head = { position: String(position), hash: Buffer.from(hash).toString('hex') };
   const failures: string[] = [];
-  for (const server of parts.models.timeStamps.servers) {
-    const end = await askTimeStamp(parts, server, Buffer.from(stampedText(clusterId, head))).catch(
+  for (const server of deps.models.timeStamps.servers) {
+    const end = await askTimeStamp(deps, server, Buffer.from(stampedText(clusterId, head))).catch(
       (error: Error) => ({ kind: 'failed', why: error.message }) as const,
     );
     if (end.kind === 'stamped') {
       const stamp = { ...head, token: toBase64Url(end.token), authority: end.authority };
-      return { type: 'RecordCheckpointStamp', ...stamp, at: parts.nowMs() };
+      return { type: 'RecordCheckpointStamp', ...stamp, at: deps.nowMs() };
     }
     failures.push(`${new URL(server.url).host}: ${end.why}`);
   }
   const why = failures.join('; ') || 'there is no time stamp server';
-  return { type: 'RecordCheckpointStampFailure', why, at: parts.nowMs() };
+  return { type: 'RecordCheckpointStampFailure', why, at: deps.nowMs() };
 }

@@ -8,13 +8,13 @@ import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { type ExportSource, exportPieces } from '#node/admin/audit/export-log.ts';
-import type { LogExportPort } from './log-export-router.ts';
+import type { LogExportService } from './log-export-router.ts';
 
 const PATH = '/log-export/';
 const TICKET_MS = 60_000; // The page fetches it at once.
 const TICKET_BYTES = 32;
 
-export function logExportPort(ledger: ExportSource, nowMs: () => number): LogExportPort {
+export function logExportService(ledger: ExportSource, nowMs: () => number): LogExportService {
   /** Until when each counts. */
   const tickets = new Map<string, number>();
   return {
@@ -32,7 +32,7 @@ export function logExportPort(ledger: ExportSource, nowMs: () => number): LogExp
   };
 }
 
-export function serveLogDownload(app: FastifyInstance, port: LogExportPort): void {
+export function serveLogDownload(app: FastifyInstance, port: LogExportService): void {
   app.get<{ Params: { ticket: string } }>(`${PATH}:ticket`, { exposeHeadRoute: false }, (request, reply) => {
     const pieces = port.take(request.params.ticket);
     reply.header('cache-control', 'no-store');

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 
-export interface LogExportPort {
+export interface LogExportService {
   /** Where the file can be fetched from this gateway: once, within a minute. */
   begin(): Promise<{ readonly path: string }>;
   /** The file in pieces; null when the ticket is not known, used or too old. */
@@ -11,12 +11,12 @@ export interface LogExportPort {
 }
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly logExport: LogExportPort;
+  interface AdminServices {
+    readonly logExport: LogExportService;
   }
 }
 
-export const logExportProcedures = router({
+export const logExportRouter = router({
   begin: read({
     access: 'log',
     scope: 'gateway',
@@ -25,5 +25,5 @@ export const logExportProcedures = router({
     dangerous: true, // The log includes every operator's password hash.
   })
     .input(z.strictObject({ reason: optionalReason }))
-    .mutation(({ ctx }) => ctx.ports.logExport.begin()),
+    .mutation(({ ctx }) => ctx.services.logExport.begin()),
 });

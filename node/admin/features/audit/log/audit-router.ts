@@ -2,13 +2,13 @@
 
 import { z } from 'zod';
 import { organisationName, read, router } from '#node/admin/server/api/trpc.ts';
-import { type AuditPort, THINGS } from './audit-types.ts';
-import type { PastPort } from './past-types.ts';
+import { type AuditService, ENTITY_KINDS } from './audit-types.ts';
+import type { PastService } from './past-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly audit: AuditPort;
-    readonly past: PastPort;
+  interface AdminServices {
+    readonly audit: AuditService;
+    readonly past: PastService;
   }
 }
 
@@ -16,29 +16,29 @@ const instant = z.number().int().nonnegative().nullable().default(null);
 const kind = z.string().trim().max(80);
 const moment = z.string().trim().min(1).max(60);
 
-export const auditProcedures = router({
+export const auditRouter = router({
   /** Prepares a past moment, and says which procedures answer for it. Whoever may call this may look at the past. */
   moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
     .input(z.strictObject({ at: moment }))
     .query(async ({ ctx, input }) => {
-      const found = await ctx.ports.past.moment(input.at);
+      const found = await ctx.services.past.moment(input.at);
       const answers = ctx.access.procedures.filter(({ past }) => past).map(({ name }) => name);
       return found.state === 'ready' ? { ...found, answers } : found;
     }),
 
   difference: read({ access: 'log', scope: 'gateway', past: 'ignored', discloses: 'nothing' })
     .input(z.strictObject({ from: moment, to: moment.default('now') }))
-    .query(({ ctx, input }) => ctx.ports.past.difference(input.from, input.to)),
+    .query(({ ctx, input }) => ctx.services.past.difference(input.from, input.to)),
 
   history: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
-        of: z.enum(THINGS),
+        of: z.enum(ENTITY_KINDS),
         id: z.string().trim().min(1).max(320),
         organisation: organisationName.optional(),
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.audit.history(input)),
+    .query(({ ctx, input }) => ctx.services.audit.history(input)),
 
   events: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
@@ -57,5 +57,5 @@ export const auditProcedures = router({
         toMs: instant,
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.audit.events(input)),
+    .query(({ ctx, input }) => ctx.services.audit.events(input)),
 });

@@ -9,9 +9,9 @@ import type { StoredEvent } from '#consensus/event-log.ts';
 import { eventId } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { AuditPort, AuditRow } from './audit-types.ts';
+import type { AuditRow, AuditService } from './audit-types.ts';
 import { historyOf } from './entity-history.ts';
-import { nameOfStream } from './stream-name.ts';
+import { streamDisplayName } from './stream-name.ts';
 
 const CHUNK_EVENTS = 500n;
 const SCAN_EVENTS_MAX = 10_000n; // About 100 ms of reading.
@@ -60,13 +60,13 @@ function eventIdsOf(search: string): Set<string> {
   return new Set(Array.from({ length }, (_, index) => eventId(search, index)));
 }
 
-export function auditReader(
+export function auditService(
   ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
   models: ReadModels,
   /** What the reader may see. */
   isOpen: (event: StoredEvent) => boolean = () => true,
-): AuditPort {
-  const nameOf = (stream: string): string => nameOfStream(models, stream);
+): AuditService {
+  const nameOf = (stream: string): string => streamDisplayName(models, stream);
   return {
     async history(thing) {
       const open = (await historyOf(ledger, models, thing)).filter(({ event }) => isOpen(event));
@@ -80,7 +80,7 @@ export function auditReader(
       const search = request.search.toLowerCase();
       const actor = request.actor.toLowerCase();
       const ofRequest = eventIdsOf(search);
-      const fits = (e: StoredEvent): boolean =>
+      const matches = (e: StoredEvent): boolean =>
         isOpen(e) &&
         (request.fromMs === null || e.atMs >= request.fromMs) &&
         (request.toMs === null || e.atMs <= request.toMs) &&
@@ -101,7 +101,7 @@ export function auditReader(
         const chunk = await ledger.read(from, Number(before - from));
         for (const event of [...chunk].reverse()) {
           before = event.position;
-          if (fits(event)) rows.push(rowOf(event, nameOf(event.stream)));
+          if (matches(event)) rows.push(rowOf(event, nameOf(event.stream)));
           if (rows.length >= request.limit) break;
         }
         if (chunk.length === 0) before = from;

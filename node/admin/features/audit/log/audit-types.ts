@@ -16,10 +16,10 @@ export interface AuditRow {
   readonly payload: string;
 }
 
-export const THINGS = ['certificate', 'key', 'person', 'rule', 'operator'] as const;
+export const ENTITY_KINDS = ['certificate', 'key', 'person', 'rule', 'operator'] as const;
 
-export interface Thing {
-  readonly of: (typeof THINGS)[number];
+export interface Entity {
+  readonly of: (typeof ENTITY_KINDS)[number];
   /** Of a certificate or key as the lists give it; the address of a person; the name of a rule or an operator. */
   readonly id: string;
   /** Of a rule: whose book it is in; absent: the common one. */
@@ -40,9 +40,9 @@ export interface HistoryRow extends AuditRow {
   readonly rule: RuleChange | null;
 }
 
-export interface AuditPort {
+export interface AuditService {
   /** Oldest first. */
-  history(thing: Thing): Promise<readonly HistoryRow[]>;
+  history(thing: Entity): Promise<readonly HistoryRow[]>;
   /**
    * Newest first, before position `before` (null = from the head). `search` is looked for in stream, name, kind, actor
    * and reason; an event of one of `orKinds` fits it, too.

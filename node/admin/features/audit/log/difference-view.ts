@@ -8,7 +8,7 @@ import type { Difference } from './past-types.ts';
 const ROWS_MAX = 1000; // Of one section. More is a mass import, which nobody reads on a page; the command line has all.
 const EVENTS_MAX = 10; // Of one row: the newest.
 
-export function shownDifference({ from, to, differences, streams }: Changes): Difference {
+export function differenceView({ from, to, differences, streams }: Changes): Difference {
   const sections = [...Map.groupBy(differences, ({ section }) => section)];
   const rowsOf = (state: Changes['from'], section: StateSection) =>
     new Map(state[section].map((row) => [row.id, row]));

@@ -17,7 +17,7 @@ import { findCertificate } from '#node/admin/features/pki/certificates/known-cer
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { RuleChange, Thing } from './audit-types.ts';
+import type { Entity, RuleChange } from './audit-types.ts';
 
 interface Happened {
   readonly event: StoredEvent;
@@ -28,7 +28,7 @@ interface Happened {
 export async function historyOf(
   ledger: Pick<LedgerPort, 'readStream'>,
   models: ReadModels,
-  thing: Thing,
+  thing: Entity,
 ): Promise<Happened[]> {
   const events: StoredEvent[] = [];
   for (const stream of new Set(streamsOf(models, thing))) events.push(...(await ledger.readStream(stream)));
@@ -36,7 +36,7 @@ export async function historyOf(
   return thing.of === 'rule' ? ruleChanges(events, thing.id) : events.map((event) => ({ event, rule: null }));
 }
 
-function streamsOf(models: ReadModels, { of, id, organisation }: Thing): string[] {
+function streamsOf(models: ReadModels, { of, id, organisation }: Entity): string[] {
   switch (of) {
     case 'certificate':
     case 'key':

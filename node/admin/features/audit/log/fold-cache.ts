@@ -32,7 +32,7 @@ interface Entry<T> {
   timer?: NodeJS.Timeout;
 }
 
-export class KeptFolds<T> {
+export class FoldCache<T> {
   readonly #entries = new Map<string, Entry<T>>();
   readonly #keptMax: number;
   #turn: Promise<unknown> = Promise.resolve();
@@ -50,9 +50,9 @@ export class KeptFolds<T> {
   }
 
   /** What has been folded, or after `patienceMs` how far it is. The fold goes on while somebody asks again. */
-  peek(key: string, fold: Folding<T>, patienceMs: number): Promise<{ value: T } | { progress: Progress }> {
+  peek(key: string, fold: Folding<T>, timeoutMs: number): Promise<{ value: T } | { progress: Progress }> {
     return this.#holding(key, fold, async (entry) => {
-      const folded = await Promise.race([entry.ready, wait(patienceMs, null, { ref: false })]);
+      const folded = await Promise.race([entry.ready, wait(timeoutMs, null, { ref: false })]);
       return folded ? { value: folded.value } : { progress: entry.progress };
     });
   }

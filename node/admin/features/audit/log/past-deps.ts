@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -13,12 +13,12 @@ import type { ReadModels } from '#projections/read-models.ts';
 /** Never made: adapters that look at files or sockets of today find none. */
 const NO_FOLDER = 'past';
 
-export function pastSources<Sources extends PortParts>(
+export function pastDeps<Sources extends ServiceDeps>(
   present: Sources,
   models: ReadModels,
   atMs: number,
 ): Sources {
-  const open: Partial<PortParts> = {
+  const open: Partial<ServiceDeps> = {
     settings: present.settings,
     log: present.log,
     layout: layoutOf(join(present.layout.root, NO_FOLDER)),

@@ -4,40 +4,40 @@ import { LogFold } from '#node/admin/audit/log-fold.ts';
 import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';
 import { changesBetween } from '#node/admin/audit/past-state.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { shownDifference } from './difference-view.ts';
-import { type Folded, type Folding, KeptFolds } from './fold-cache.ts';
-import type { Difference, PastMoment, PastPort, PastReach } from './past-types.ts';
+import { differenceView } from './difference-view.ts';
+import { FoldCache, type Folded, type Folding } from './fold-cache.ts';
+import type { Difference, PastMoment, PastService, PastView } from './past-types.ts';
 
 const MOMENTS_MAX = 3; // Each takes as much memory as the read models of the present.
 const DIFFERENCES_MAX = 3; // Only the answer is kept: some megabytes at most.
-const PATIENCE_MS = 1000; // Then the page shows how far the fold is.
+const WAIT_MS = 1000; // Then the page shows how far the fold is.
 
-interface BuiltPorts extends PastReach {
-  within(organisation: string): PastReach;
+interface BuiltPorts extends PastView {
+  within(organisation: string): PastView;
   stop(): Promise<void>;
 }
 
 type Visited = PastMoment & { readonly built: BuiltPorts };
 
-type PastParts = Pick<PortParts, 'ledger' | 'layout'> & { readonly nowMs: () => number };
+type PastDeps = Pick<ServiceDeps, 'ledger' | 'layout'> & { readonly nowMs: () => number };
 
-export function pastPort(
-  parts: PastParts,
+export function pastService(
+  deps: PastDeps,
   build: (models: ReadModels, atMs: number) => BuiltPorts,
-): PastPort & { stop(): Promise<void> } {
-  const moments = new KeptFolds<Visited>(MOMENTS_MAX);
-  const differences = new KeptFolds<Difference>(DIFFERENCES_MAX);
+): PastService & { stop(): Promise<void> } {
+  const moments = new FoldCache<Visited>(MOMENTS_MAX);
+  const differences = new FoldCache<Difference>(DIFFERENCES_MAX);
   /** What is not over could still change. */
   const isOver = (moment: Moment): moment is NonNullable<Moment> =>
-    moment !== null && (moment.atMs ?? 0) < parts.nowMs();
+    moment !== null && (moment.atMs ?? 0) < deps.nowMs();
 
   function visiting(at: string): [key: string, Folding<Visited>] {
     const moment = readMoment(at);
     if (!isOver(moment)) throw new MomentError('it is not in the past');
-    const visit = folding(parts, async (fold, dropTexts) => {
+    const visit = folding(deps, async (fold, dropTexts) => {
       await fold.goOn(moment);
       if (fold.atMs === null) throw new MomentError('the log begins later');
       const atMs = moment.atMs ?? fold.atMs;
@@ -50,13 +50,13 @@ export function pastPort(
 
   async function fixed(text: string): Promise<Moment> {
     const moment = readMoment(text);
-    return isOver(moment) ? moment : { position: (await parts.ledger.head()).position };
+    return isOver(moment) ? moment : { position: (await deps.ledger.head()).position };
   }
 
   return {
     moment: (at) =>
       refusing(async () => {
-        const found = await moments.peek(...visiting(at), PATIENCE_MS);
+        const found = await moments.peek(...visiting(at), WAIT_MS);
         if ('progress' in found) return { state: 'reading', ...found.progress };
         return { state: 'ready', position: found.value.position, atMs: found.value.atMs };
       }),
@@ -69,13 +69,13 @@ export function pastPort(
     difference: (first, second) =>
       refusing(async () => {
         const [from, to] = [await fixed(first), await fixed(second)];
-        const compare = folding(parts, async (fold, dropTexts) => {
-          const value = shownDifference(await changesBetween(fold, from, to));
+        const compare = folding(deps, async (fold, dropTexts) => {
+          const value = differenceView(await changesBetween(fold, from, to));
           dropTexts();
           return { value, drop: async () => {} };
         });
         const until = momentText(to);
-        const found = await differences.peek(`${momentText(from)} ${until}`, compare, PATIENCE_MS);
+        const found = await differences.peek(`${momentText(from)} ${until}`, compare, WAIT_MS);
         return 'progress' in found
           ? { state: 'reading', ...found.progress, until }
           : { state: 'ready', ...found.value, until };
@@ -88,7 +88,7 @@ export function pastPort(
 
 /** With a new fold, whose certificates lie in a file without a name until `dropTexts`. */
 function folding<T>(
-  { ledger, layout }: PastParts,
+  { ledger, layout }: PastDeps,
   use: (fold: LogFold, dropTexts: () => void) => Promise<Folded<T>>,
 ): Folding<T> {
   return (tell) => {
@@ -107,6 +107,6 @@ async function refusing<T>(ask: () => Promise<T>): Promise<T> {
   } catch (error) {
     if (error instanceof MomentError)
       throw new AdminRefusal('no-such-moment', `There is no such moment: ${error.message}.`);
-    throw error instanceof AdminRefusal ? error : unavailable(error as Error);
+    throw error instanceof AdminRefusal ? error : toRefusal(error as Error);
   }
 }

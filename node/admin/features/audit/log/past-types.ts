@@ -4,10 +4,10 @@ import type { AdminContext } from '#node/admin/server/api/context.ts';
 import type { RowDifference } from '#projections/gateway-state.ts';
 import type { Progress } from './fold-cache.ts';
 
-export type PastReach = Pick<AdminContext, 'ports' | 'trace'>;
+export type PastView = Pick<AdminContext, 'services' | 'trace'>;
 
 /** A long fold tells how far it is; asked again, it goes on. */
-export type Slowly<T> = ({ readonly state: 'reading' } & Progress) | ({ readonly state: 'ready' } & T);
+export type Pending<T> = ({ readonly state: 'reading' } & Progress) | ({ readonly state: 'ready' } & T);
 
 export interface PastMoment {
   /** Of the last event that counts. */
@@ -36,10 +36,10 @@ export interface Difference {
   })[];
 }
 
-export interface PastPort {
+export interface PastService {
   /** While it is reading, ask again with `until` for `to`: `now` would be another moment each time. */
-  difference(from: string, to: string): Promise<Slowly<Difference> & { readonly until: string }>;
-  moment(at: string): Promise<Slowly<PastMoment>>;
+  difference(from: string, to: string): Promise<Pending<Difference> & { readonly until: string }>;
+  moment(at: string): Promise<Pending<PastMoment>>;
   /** Runs `use` with the ports of that moment, as an operator of `organisation` reaches them; null: all of them. */
-  visit<T>(at: string, organisation: string | null, use: (reach: PastReach) => Promise<T>): Promise<T>;
+  visit<T>(at: string, organisation: string | null, use: (reach: PastView) => Promise<T>): Promise<T>;
 }

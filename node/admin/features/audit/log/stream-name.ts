@@ -3,7 +3,7 @@ import { findCertificate } from '#node/admin/features/pki/certificates/known-cer
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Empty where the stream says it itself, or nobody knows. */
-export function nameOfStream(models: ReadModels, stream: string): string {
+export function streamDisplayName(models: ReadModels, stream: string): string {
   const id = stream.slice(stream.indexOf('/') + 1);
   switch (stream.slice(0, stream.indexOf('/'))) {
     case 'certificate':

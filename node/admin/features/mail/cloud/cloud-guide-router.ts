@@ -3,25 +3,25 @@ import { z } from 'zod';
 import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import { change, line, read, router } from '#node/admin/server/api/trpc.ts';
-import { CLOUD_SCRIPTS, type CloudGuidePort } from './cloud-guide-types.ts';
+import { CLOUD_SCRIPTS, type CloudGuideService } from './cloud-guide-types.ts';
 import { TEST_MAILS } from './test-message.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly cloudGuide: CloudGuidePort;
+  interface AdminServices {
+    readonly cloudGuide: CloudGuideService;
   }
 }
 
 const name = line(40);
 
-export const cloudGuideProcedures = router({
+export const cloudGuideRouter = router({
   get: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ name }))
-    .query(({ ctx, input }) => ctx.ports.cloudGuide.get(input)),
+    .query(({ ctx, input }) => ctx.services.cloudGuide.get(input)),
 
   usualHosts: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ kind: z.enum(CLOUD_KINDS), domain: line(253) }))
-    .query(({ ctx, input }) => ctx.ports.cloudGuide.usualHosts(input)),
+    .query(({ ctx, input }) => ctx.services.cloudGuide.usualHosts(input)),
 
   // They change nothing, but what they answer is secret and belongs into no cache.
   script: change({
@@ -31,10 +31,10 @@ export const cloudGuideProcedures = router({
     dangerous: true,
   })
     .input(z.strictObject({ name, what: z.enum(CLOUD_SCRIPTS) }))
-    .mutation(({ ctx, input }) => ctx.ports.cloudGuide.script(input)),
+    .mutation(({ ctx, input }) => ctx.services.cloudGuide.script(input)),
   googleSteps: change({ access: 'mail-flow', scope: 'gateway', discloses: secret('name'), dangerous: true })
     .input(z.strictObject({ name }))
-    .mutation(({ ctx, input }) => ctx.ports.cloudGuide.googleSteps(input)),
+    .mutation(({ ctx, input }) => ctx.services.cloudGuide.googleSteps(input)),
 
   find: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(
@@ -45,5 +45,5 @@ export const cloudGuideProcedures = router({
         sinceMs: z.number().int().nonnegative(),
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.cloudGuide.find(input)),
+    .query(({ ctx, input }) => ctx.services.cloudGuide.find(input)),
 });

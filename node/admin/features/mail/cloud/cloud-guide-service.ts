@@ -6,12 +6,12 @@ import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
 import { supportRequest } from '#domain/mail/cloud-setup/support-request.ts';
 import { usualHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
-import type { AllTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
-import type { CloudGuidePort } from './cloud-guide-types.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { CloudGuideService } from './cloud-guide-types.ts';
 import { findingOf } from './test-message.ts';
 
 const TEST_MAILS_SEEN = 10; // The newest are what somebody looks for who has just sent one.
@@ -20,13 +20,13 @@ type Words = Readonly<Record<WordUse, string>>;
 
 const NO_WORDS: Words = { proof: '', outgoing: '', incoming: '' };
 
-interface GuideParts extends Pick<PortParts, 'models' | 'settings'> {
-  readonly traces: AllTraces;
+interface GuideDeps extends Pick<ServiceDeps, 'models' | 'settings'> {
+  readonly traces: ClusterTraces;
   /** In clear; the newest ones. */
   wordsOf(name: string): Promise<Words>;
 }
 
-export function cloudGuidePort({ models, settings, traces, wordsOf }: GuideParts): CloudGuidePort {
+export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDeps): CloudGuideService {
   const known = (name: string): KnownCloudServer => {
     const found = models.cloudServers.get(name);
     if (!found) throw new AdminRefusal('unknown', 'There is no mail server in the cloud of this name.');
@@ -34,7 +34,7 @@ export function cloudGuidePort({ models, settings, traces, wordsOf }: GuideParts
   };
   const hostOf = (server: KnownCloudServer): string => server.settings.setup.gatewayHost ?? settings.hostname;
   const nameIn = (server: KnownCloudServer): string | null =>
-    server.certificate?.names.find((one) => !one.startsWith('*')) ?? null;
+    server.certificate?.names.find((item) => !item.startsWith('*')) ?? null;
 
   function exchangeSetup(name: string, words: Words): ExchangeSetup {
     const server = known(name);
@@ -102,8 +102,8 @@ export function cloudGuidePort({ models, settings, traces, wordsOf }: GuideParts
       known(name);
       const address = addressOf(written);
       const filter = test === 'out' ? { from: address } : { to: address };
-      const question = { search: '', state: null, before: null, limit: TEST_MAILS_SEEN, sinceMs };
-      const { rows } = await traces.search({ ...question, ...filter });
+      const query = { search: '', state: null, before: null, limit: TEST_MAILS_SEEN, sinceMs };
+      const { rows } = await traces.search({ ...query, ...filter });
       const stories = await Promise.all(rows.map(({ spoolId }) => traces.get(spoolId)));
       const mails = stories.flatMap(({ mail }) => mail ?? []);
       // What another server of the inside brought says nothing of this way.
@@ -115,7 +115,7 @@ export function cloudGuidePort({ models, settings, traces, wordsOf }: GuideParts
 }
 
 /** `d=` of our ARC seals on mail for these domains. */
-function arcDomainsFor({ dkim }: PortParts['models'], domains: readonly string[]): readonly string[] {
+function arcDomainsFor({ dkim }: ServiceDeps['models'], domains: readonly string[]): readonly string[] {
   const { listeners, seals, sealer } = dkim.checks;
   if (!seals || listeners.length === 0) return [];
   return sealer === null ? domains : [sealer];

@@ -23,7 +23,7 @@ export interface CloudScript {
   readonly text: string;
 }
 
-export interface CloudGuidePort {
+export interface CloudGuideService {
   get(request: { name: string }): Promise<CloudGuide>;
   /** Where a cloud takes mail for this domain, as a rule. */
   usualHosts(request: { kind: CloudKind; domain: string }): Promise<{ host: string; relayHost: string }>;

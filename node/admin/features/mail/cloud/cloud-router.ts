@@ -13,11 +13,11 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { CloudPort } from './cloud-types.ts';
+import type { CloudService } from './cloud-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly cloud: CloudPort;
+  interface AdminServices {
+    readonly cloud: CloudService;
   }
 }
 
@@ -26,47 +26,47 @@ const PEM_CHARS_MAX = 100_000; // A chain of a few certificates and a key.
 const name = line(40);
 const word = z.strictObject({ name, use: z.enum(WORD_USES), reason });
 
-export const cloudProcedures = router({
+export const cloudRouter = router({
   list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.cloud.list(),
+    ctx.services.cloud.list(),
   ),
 
   add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: cloudSettingsSchema, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.cloud.add)),
+    .mutation(forwardTo((services) => services.cloud.add)),
 
   change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: cloudSettingsSchema, reason }))
-    .mutation(forwardTo((ports) => ports.cloud.change)),
+    .mutation(forwardTo((services) => services.cloud.change)),
 
   remove: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(forwardTo((ports) => ports.cloud.remove)),
+    .mutation(forwardTo((services) => services.cloud.remove)),
 
   changeWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(word)
-    .mutation(forwardTo((ports) => ports.cloud.changeWord)),
+    .mutation(forwardTo((services) => services.cloud.changeWord)),
   dropOldWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(word)
-    .mutation(forwardTo((ports) => ports.cloud.dropOldWord)),
+    .mutation(forwardTo((services) => services.cloud.dropOldWord)),
 
   setCertificate: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, pem: z.string().max(PEM_CHARS_MAX), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.cloud.setCertificate)),
+    .mutation(forwardTo((services) => services.cloud.setCertificate)),
 
   switchReturn: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, on: z.boolean(), reason }))
-    .mutation(forwardTo((ports) => ports.cloud.switchReturn)),
+    .mutation(forwardTo((services) => services.cloud.switchReturn)),
 
   // It changes nothing, but what it answers is secret and belongs into no cache.
   words: change({ access: 'mail-flow', scope: 'gateway', discloses: secret('name'), dangerous: true })
     .input(z.strictObject({ name }))
-    .mutation(({ ctx, input }) => ctx.ports.cloud.words(input)),
+    .mutation(({ ctx, input }) => ctx.services.cloud.words(input)),
 
   sendBounce: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, test: z.enum(['bounce-in', 'bounce-out']), address: line(320) }))
-    .mutation(({ ctx, input }) => ctx.ports.cloud.sendBounce(input, actorOf(ctx, ''))),
+    .mutation(({ ctx, input }) => ctx.services.cloud.sendBounce(input, actorOf(ctx, ''))),
   checkArrival: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name }))
-    .mutation(({ ctx, input }) => ctx.ports.cloud.checkArrival(input, actorOf(ctx, ''))),
+    .mutation(({ ctx, input }) => ctx.services.cloud.checkArrival(input, actorOf(ctx, ''))),
 });

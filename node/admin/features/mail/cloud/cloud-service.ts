@@ -12,19 +12,19 @@ import {
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
 import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
-import type { CloudPort, CloudServerRow } from './cloud-types.ts';
+import type { CloudServerRow, CloudService } from './cloud-types.ts';
 import { readIdentity } from './read-identity.ts';
 
 /** Of one kind of letter, and without signs: Exchange Online compares whole words, whatever their case. */
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 const WORD_CHARS = 32; // 165 bits.
 
-export type CloudTests = Pick<CloudPort, 'sendBounce' | 'checkArrival'>;
+export type CloudTests = Pick<CloudService, 'sendBounce' | 'checkArrival'>;
 
-export function cloudPort(parts: PortParts, tests: CloudTests): CloudPort {
-  const { models, keys } = parts;
+export function cloudService(deps: ServiceDeps, tests: CloudTests): CloudService {
+  const { models, keys } = deps;
 
   const known = (name: string): NamedCloudServer => {
     const found = models.cloudServers.get(name);
@@ -35,11 +35,11 @@ export function cloudPort(parts: PortParts, tests: CloudTests): CloudPort {
     keys
       .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
       .catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
   const opened = async (token: string): Promise<string> => {
     const data = await keys.openToken({ purpose: 'server-password', token }).catch((error: Error) => {
-      throw unavailable(error);
+      throw toRefusal(error);
     });
     return Buffer.from(data).toString('utf8');
   };
@@ -61,14 +61,14 @@ export function cloudPort(parts: PortParts, tests: CloudTests): CloudPort {
   }
 
   const send = async (name: string, command: CloudServerCommand, by: Actor): Promise<void> => {
-    await perform(parts, cloudServerDecider, cloudServerStream(name), command, by);
+    await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
   };
 
   return {
     checkArrival: tests.checkArrival,
     async sendBounce(request, by) {
-      const said = await tests.sendBounce(request, by);
-      return said.taken ? said : { ...said, hint: hintOf(said.answer) };
+      const text = await tests.sendBounce(request, by);
+      return text.taken ? text : { ...text, hint: hintOf(text.answer) };
     },
     list: async () => models.cloudServers.all().map(rowOf),
     async add({ name, settings }, by) {

@@ -6,27 +6,27 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
-import type { AskGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { wayDigest } from '#node/storage/queue/cloud-file.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import type { CloudTests } from './cloud-service.ts';
-import type { BounceAnswer, CloudPort } from './cloud-types.ts';
+import type { BounceAnswer, CloudService } from './cloud-types.ts';
 
-const ANSWER_WAIT_MS = 60_000; // As long as somebody looks at a page that works.
+const RESPONSE_TIMEOUT_MS = 60_000; // As long as somebody looks at a page that works.
 const POLL_MS = 250;
-const SEND_LOOKS_MS = 1000; // Four looks of node/mail/send/cloud-routes.ts; too few make the test fail, not pass.
+const SEND_POLL_MS = 1000; // Four looks of node/mail/send/cloud-routes.ts; too few make the test fail, not pass.
 const ANSWERED = ['delivered', 'deferred', 'bounced', 'held'];
 
-type Request = Parameters<CloudPort['sendBounce']>[0];
+type Request = Parameters<CloudService['sendBounce']>[0];
 
-export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
-  const { models, layout, settings } = parts;
+export function cloudTests(deps: ServiceDeps, ask: QueryGateways): CloudTests {
+  const { models, layout, settings } = deps;
 
   function known(name: string) {
     const server = models.cloudServers.get(name);
@@ -48,10 +48,10 @@ export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
 
   /** What was changed a moment ago is known to `send` before it is tried. */
   async function published(way: string): Promise<void> {
-    const untilMs = performance.now() + ANSWER_WAIT_MS;
+    const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
     const isThere = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(way) ?? false;
     while (!isThere() && performance.now() < untilMs) await wait(POLL_MS);
-    await wait(SEND_LOOKS_MS);
+    await wait(SEND_POLL_MS);
   }
 
   async function queued(server: string, to: string): Promise<QueueHeader> {
@@ -98,9 +98,9 @@ export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
   }
 
   async function answerTo({ spoolId }: QueueHeader): Promise<BounceAnswer | null> {
-    for (const untilMs = performance.now() + ANSWER_WAIT_MS; performance.now() < untilMs; ) {
-      const told = await ask({ ask: 'parts', spoolIds: [spoolId] });
-      const mails = told.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
+    for (const untilMs = performance.now() + RESPONSE_TIMEOUT_MS; performance.now() < untilMs; ) {
+      const responses = await ask({ ask: 'parts', spoolIds: [spoolId] });
+      const mails = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
       const last = mails
         .flatMap((mail) => mail.parts.sent)
         .filter(({ event }) => ANSWERED.includes(event))
@@ -118,7 +118,7 @@ export function cloudTests(parts: PortParts, ask: AskGateways): CloudTests {
       const answer = await answerTo(header);
       if (answer?.taken) {
         const command = { type: 'PassCloudTest', test, at: Date.now() } as const;
-        await perform(parts, cloudServerDecider, cloudServerStream(name), command, by);
+        await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
         return answer;
       }
       const reason = 'the test of the way to a cloud is over';

@@ -29,7 +29,7 @@ export interface BounceAnswer {
   readonly hint?: AnswerHint;
 }
 
-export interface CloudPort {
+export interface CloudService {
   list(): Promise<readonly CloudServerRow[]>;
   /** The password of `user` in clear; with `change`, an empty one leaves it as it is. */
   add(request: { name: string; settings: CloudSettings }, by: Actor): Promise<void>;

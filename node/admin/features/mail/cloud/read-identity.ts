@@ -16,10 +16,10 @@ export function readIdentity(pem: string): TlsIdentityFile {
   const found = pem.match(CERTIFICATE) ?? [];
   try {
     const key = createPrivateKey(pem.replace(CERTIFICATE, ''));
-    const certificates = found.map((one) => new X509Certificate(one));
-    const own = certificates.find((one) => one.checkPrivateKey(key));
+    const certificates = found.map((item) => new X509Certificate(item));
+    const own = certificates.find((item) => item.checkPrivateKey(key));
     if (!own) throw new Error('they do not belong together');
-    const chain = [own, ...certificates.filter((one) => one !== own)];
+    const chain = [own, ...certificates.filter((item) => item !== own)];
     return {
       certificate: chain.map(String).join(''),
       key: key.export({ format: 'pem', type: 'pkcs8' }).toString(),

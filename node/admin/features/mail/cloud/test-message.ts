@@ -47,7 +47,7 @@ const NOTHING: TestFinding = {
 export function findingOf(test: TestMail, mails: readonly MailTrace[]): TestFinding {
   const [newest] = mails;
   if (!newest) return NOTHING;
-  const copies = newest.decision?.recipients.flatMap((one) => one.copies) ?? [];
+  const copies = newest.decision?.recipients.flatMap((item) => item.copies) ?? [];
   const last = copies
     .flatMap(({ attempts }) => attempts)
     .toSorted((a, b) => a.atMs - b.atMs)

@@ -2,11 +2,11 @@
 import { z } from 'zod';
 import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DoorPort } from './connection-rules-types.ts';
+import type { ConnectionRulesService } from './connection-rules-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly door: DoorPort;
+  interface AdminServices {
+    readonly connectionRules: ConnectionRulesService;
   }
 }
 
@@ -15,9 +15,9 @@ const source = z.string().max(SOURCE_CHARS_MAX);
 const { shape } = receiveLimitsSchema;
 const ip = z.union([z.ipv4(), z.ipv6()], 'an IP address');
 
-export const doorProcedures = router({
+export const connectionRulesRouter = router({
   state: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.door.state(),
+    ctx.services.connectionRules.state(),
   ),
 
   setRules: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing', storesResponse: true })
@@ -30,7 +30,7 @@ export const doorProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.door.setRules)),
+    .mutation(forwardTo((services) => services.connectionRules.setRules)),
 
   setLimits: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(
@@ -48,7 +48,9 @@ export const doorProcedures = router({
         reason,
       }),
     )
-    .mutation(({ ctx, input }) => ctx.ports.door.setLimits(input.limits, actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.connectionRules.setLimits(input.limits, actorOf(ctx, input.reason)),
+    ),
 
   explain: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
@@ -63,9 +65,9 @@ export const doorProcedures = router({
         source: source.optional(),
       }),
     )
-    .mutation(({ ctx, input }) => ctx.ports.door.explain(input)),
+    .mutation(({ ctx, input }) => ctx.services.connectionRules.explain(input)),
 
   refused: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.door.refused(),
+    ({ ctx }) => ctx.services.connectionRules.refused(),
   ),
 });

@@ -8,22 +8,27 @@ import { explainVisit } from '#domain/mail/connection-rules/explain-connection.t
 import { type ReceiveLimits, receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
 import { DOOR_REFUSALS } from '#domain/mail/connection-rules/rejections.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import type { DoorPort, DoorProblem, LimitName, LimitRow } from './connection-rules-types.ts';
-import { lastRefused, missedMails } from './receive-journal.ts';
+import type {
+  ConnectionRuleProblem,
+  ConnectionRulesService,
+  LimitName,
+  LimitRow,
+} from './connection-rules-types.ts';
+import { affectedMessages, recentRejections } from './receive-journal.ts';
 
-const LOOKS_BACK_MS = 7 * 86_400_000; // A server that sends once a week is seen.
+const LOOKBACK_MS = 7 * 86_400_000; // A server that sends once a week is seen.
 const PROBLEMS_MAX = 50;
 
 const LIMIT_NAMES = Object.keys(receiveLimitsSchema.shape) as readonly LimitName[];
 
 type ReadSource =
   | { readonly rules: readonly ConnectionRule[] }
-  | { readonly problems: readonly DoorProblem[] };
+  | { readonly problems: readonly ConnectionRuleProblem[] };
 
 function readSource(source: string): ReadSource {
   const yaml = readYaml(source);
@@ -52,11 +57,11 @@ function canonical(written: string): string {
   return parsed.ok ? parsed.address.text : written;
 }
 
-export function doorPort(parts: PortParts): DoorPort {
-  const { models, settings, layout } = parts;
+export function connectionRulesService(deps: ServiceDeps): ConnectionRulesService {
+  const { models, settings, layout } = deps;
   const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
   const local = (name: string) => {
-    const listener = listeners.find((one) => one.name === name);
+    const listener = listeners.find((item) => item.name === name);
     return listener ? { localAddress: listener.address, localPort: listener.port } : null;
   };
   return {
@@ -84,17 +89,19 @@ export function doorPort(parts: PortParts): DoorPort {
       }));
       if (problems.length > 0) return { done: false, problems, missed: [] };
       const ruleFor = compileRules(rules, peersIn);
-      const missed = anyway ? [] : await missedMails(layout.trace, ruleFor, local, by.atMs - LOOKS_BACK_MS);
+      const missed = anyway
+        ? []
+        : await affectedMessages(layout.trace, ruleFor, local, by.atMs - LOOKBACK_MS);
       if (dryRun || missed.length > 0) return { done: false, problems, missed };
       const command = { type: 'SetConnectionRules', rules, version, at: by.atMs } as const;
-      await perform(parts, doorDecider, DOOR_STREAM, command, by);
+      await perform(deps, doorDecider, DOOR_STREAM, command, by);
       return { done: true, problems, missed };
     },
     async setLimits(change, by) {
       const all = { ...models.door.limits, ...change };
       const kept = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
       const limits = receiveLimitsSchema.parse(Object.fromEntries(kept));
-      await perform(parts, doorDecider, DOOR_STREAM, { type: 'SetReceiveLimits', limits, at: by.atMs }, by);
+      await perform(deps, doorDecider, DOOR_STREAM, { type: 'SetReceiveLimits', limits, at: by.atMs }, by);
     },
     async explain({ peer, listener, source, sender, recipient, isSecure, localAddress, localPort }) {
       const read = source === undefined ? { rules: models.door.rules } : readSource(source);
@@ -103,10 +110,10 @@ export function doorPort(parts: PortParts): DoorPort {
         throw new AdminRefusal('malformed', `Line ${first?.line ?? '?'}: ${first?.message ?? ''}`);
       }
       const ruleFor = compileRules(read.rules, peersIn);
-      const asked = listeners.filter(({ name }) => listener === undefined || name === listener);
-      if (asked.length === 0) throw new AdminRefusal('unknown', 'There is no listener of this name.');
+      const request = listeners.filter(({ name }) => listener === undefined || name === listener);
+      if (request.length === 0) throw new AdminRefusal('unknown', 'There is no listener of this name.');
       const { dns = {} } = models.door.limits;
-      return asked.map(({ name, zone, address, port, peers }) => {
+      return request.map(({ name, zone, address, port, peers }) => {
         const at = { localAddress: localAddress ?? address, localPort: localPort ?? port };
         const isTaken = peers.length === 0 || peersIn(peers)(peer);
         const found = isTaken ? ruleFor({ peer, listener: name, ...at }) : null;
@@ -116,10 +123,10 @@ export function doorPort(parts: PortParts): DoorPort {
           zone === 'outside'
             ? { ...dns, recipientDomain: 'off' as const }
             : { recipientDomain: dns.recipientDomain };
-        const told = explainVisit(found, mail, forAll, isTaken ? null : DOOR_REFUSALS.connection);
-        return { listener: name, zone, rule: found?.rule ?? null, ...told };
+        const explanation = explainVisit(found, mail, forAll, isTaken ? null : DOOR_REFUSALS.connection);
+        return { listener: name, zone, rule: found?.rule ?? null, ...explanation };
       });
     },
-    refused: async () => lastRefused(layout.trace),
+    refused: async () => recentRejections(layout.trace),
   };
 }

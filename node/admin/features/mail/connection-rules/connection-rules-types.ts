@@ -15,7 +15,7 @@ export interface LimitRow {
   readonly inSettings: number | string | null;
 }
 
-export interface DoorState {
+export interface ConnectionRulesState {
   readonly rules: readonly ConnectionRule[];
   /** The same as YAML. */
   readonly source: string;
@@ -25,7 +25,7 @@ export interface DoorState {
   readonly listeners: readonly { readonly name: string; readonly zone: 'inside' | 'outside' }[];
 }
 
-export interface DoorProblem {
+export interface ConnectionRuleProblem {
   /** 1-based; null: of the whole. */
   readonly line: number | null;
   readonly path: string;
@@ -43,7 +43,7 @@ export interface MissedMails {
   readonly lastAtMs: number;
 }
 
-export interface DoorChange {
+export interface ConnectionRulesChange {
   /** YAML. */
   readonly source: string;
   /** Absent: whatever is there is replaced. */
@@ -54,13 +54,13 @@ export interface DoorChange {
   readonly anyway?: boolean | undefined;
 }
 
-export interface DoorChanged {
+export interface ConnectionRulesChangeResult {
   readonly done: boolean;
-  readonly problems: readonly DoorProblem[];
+  readonly problems: readonly ConnectionRuleProblem[];
   readonly missed: readonly MissedMails[];
 }
 
-export interface DoorQuestion {
+export interface ConnectionQuery {
   readonly peer: string;
   /** Absent: each. */
   readonly listener?: string | undefined;
@@ -74,7 +74,7 @@ export interface DoorQuestion {
   readonly source?: string | undefined;
 }
 
-export interface DoorAnswer extends ExplainedVisit {
+export interface ConnectionVerdict extends ExplainedVisit {
   readonly listener: string;
   readonly zone: 'inside' | 'outside';
   /** Null: none fits. */
@@ -93,15 +93,15 @@ export interface RefusedRow {
   readonly rule: string | null;
 }
 
-export interface DoorPort {
-  state(): Promise<DoorState>;
-  setRules(change: DoorChange, by: Actor): Promise<DoorChanged>;
+export interface ConnectionRulesService {
+  state(): Promise<ConnectionRulesState>;
+  setRules(change: ConnectionRulesChange, by: Actor): Promise<ConnectionRulesChangeResult>;
   /** Null takes a limit back to `sealgate.yaml`; what is absent stays. */
   setLimits(
     limits: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined },
     by: Actor,
   ): Promise<void>;
-  explain(question: DoorQuestion): Promise<readonly DoorAnswer[]>;
+  explain(query: ConnectionQuery): Promise<readonly ConnectionVerdict[]>;
   /** Of this gateway, newest first. */
   refused(): Promise<readonly RefusedRow[]>;
 }

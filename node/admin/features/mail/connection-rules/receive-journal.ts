@@ -32,7 +32,7 @@ function read(line: string): z.infer<typeof record> | null {
 }
 
 /** Newest first; of the last megabyte. */
-export function lastRefused(folder: string): RefusedRow[] {
+export function recentRejections(folder: string): RefusedRow[] {
   const lines = tailOf(join(folder, 'receive.jsonl')).split('\n');
   const refused = lines.filter((line) => line.includes('"event":"refused"')).slice(-REFUSED_MAX);
   return refused.reverse().flatMap((line) => {
@@ -60,7 +60,7 @@ function tailOf(path: string): string {
 }
 
 /** Which mails since `sinceMs` the rules would have refused. `portOf`: of a listener. */
-export async function missedMails(
+export async function affectedMessages(
   folder: string,
   ruleFor: FindRule,
   local: (listener: string) => { readonly localAddress: string; readonly localPort: number } | null,
@@ -78,7 +78,7 @@ export async function missedMails(
         found.connection ??
         (found.rule.tls === 'required' && !mail.tls ? DOOR_REFUSALS.tlsFirst : null) ??
         found.ofSender(mail.sender) ??
-        mail.recipients.map((address) => found.ofRecipient(address)).find((one) => one !== null) ??
+        mail.recipients.map((address) => found.ofRecipient(address)).find((item) => item !== null) ??
         null;
       if (refused === null) continue;
       const { peer, listener, atMs: lastAtMs } = mail;

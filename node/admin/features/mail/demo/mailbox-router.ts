@@ -3,23 +3,23 @@ import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { change, read, router } from '#node/admin/server/api/trpc.ts';
-import type { MailboxPort } from './mailbox-types.ts';
+import type { MailboxService } from './mailbox-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
+  interface AdminServices {
     /** null outside the try-out. */
-    readonly mailbox: MailboxPort | null;
+    readonly mailbox: MailboxService | null;
   }
 }
 
 const id = z.string().min(1).max(200);
 
-function mailboxOf(ctx: AdminContext): MailboxPort {
-  if (ctx.ports.mailbox) return ctx.ports.mailbox;
+function mailboxOf(ctx: AdminContext): MailboxService {
+  if (ctx.services.mailbox) return ctx.services.mailbox;
   throw new TRPCError({ code: 'NOT_FOUND', message: 'the mailbox exists only in the try-out' });
 }
 
-export const mailboxProcedures = router({
+export const mailboxRouter = router({
   list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
     mailboxOf(ctx).list(),
   ),

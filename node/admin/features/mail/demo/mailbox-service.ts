@@ -6,7 +6,7 @@ import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import {
   DEMO_PARTNER,
   DEMO_PARTNER_NAME,
@@ -17,13 +17,13 @@ import type { KeptMail } from '#node/mail/demo/message-store.ts';
 import type { KnownToPartner, PartnerReading } from '#node/mail/demo/read-as-partner.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import type { MailboxMail, MailboxPort, MailboxRow } from './mailbox-types.ts';
+import type { MailboxMail, MailboxRow, MailboxService } from './mailbox-types.ts';
 
 const PARTNERS = [DEMO_PARTNER, DEMO_PARTNER_PGP];
 const SOURCE_CHARS_MAX = 200_000; // More is not read on a page.
 
-export function mailboxPort(parts: PortParts): MailboxPort {
-  const ipc = ipcClient(parts.layout.mailboxSocket, tokenFileOf(parts.layout.mailboxSocket));
+export function mailboxService(deps: ServiceDeps): MailboxService {
+  const ipc = ipcClient(deps.layout.mailboxSocket, tokenFileOf(deps.layout.mailboxSocket));
   const call = <T>(method: string, params: unknown): Promise<T> =>
     ipc.call<T>(method, params).catch((error: Error & { code?: string }) => {
       if (error.code === 'no-such-mail') throw new AdminRefusal('unknown', 'This mail is not here any more.');
@@ -40,17 +40,17 @@ export function mailboxPort(parts: PortParts): MailboxPort {
       const mail = await find(id);
       if (!mail) return null;
       const { raw } = await call<{ raw: Uint8Array }>('get', { id });
-      return mailOf(mail, raw, await call<PartnerReading>('open', { id, known: knownOf(parts, mail) }));
+      return mailOf(mail, raw, await call<PartnerReading>('open', { id, known: knownOf(deps, mail) }));
     },
-    sendSample: ({ technology }) => sendSample(parts, technology),
+    sendSample: ({ technology }) => sendSample(deps, technology),
     async answerEncrypted({ id }) {
       const mail = await find(id);
       if (!mail) throw new AdminRefusal('unknown', 'This mail is not here any more.');
       const { raw, from, to } = await call<{ raw: Uint8Array; from: string; to: string }>('answer', {
         id,
-        known: knownOf(parts, mail),
+        known: knownOf(deps, mail),
       });
-      await submit(portOf(parts, 'outside'), from, to, Buffer.from(raw));
+      await submit(portOf(deps, 'outside'), from, to, Buffer.from(raw));
     },
     async clear() {
       await call('clear', {});
@@ -59,7 +59,7 @@ export function mailboxPort(parts: PortParts): MailboxPort {
 }
 
 /** What our people have given to the partner: our authority's certificate, and the sender's OpenPGP key. */
-function knownOf({ models }: PortParts, { sender }: KeptMail): KnownToPartner {
+function knownOf({ models }: ServiceDeps, { sender }: KeptMail): KnownToPartner {
   const keys = sender === null ? [] : models.ownKeys.ofAddress(sender);
   return {
     authorities: [...models.authorities.authorities()].map((own) => fromBase64Url(own.facts.der)),
@@ -95,13 +95,13 @@ function mailOf(mail: KeptMail, raw: Uint8Array, reading: PartnerReading): Mailb
   };
 }
 
-function portOf({ settings }: PortParts, zone: 'inside' | 'outside'): number {
+function portOf({ settings }: ServiceDeps, zone: 'inside' | 'outside'): number {
   const listener = settings.receive.listeners.find((l) => l.zone === zone);
   if (!listener) throw new AdminRefusal('not-allowed', `There is no ${zone} listener.`);
   return listener.port;
 }
 
-async function sendSample(parts: PortParts, technology: 'smime' | 'openpgp'): Promise<void> {
+async function sendSample(deps: ServiceDeps, technology: 'smime' | 'openpgp'): Promise<void> {
   const to = technology === 'smime' ? DEMO_PARTNER : DEMO_PARTNER_PGP;
   const { default: MailComposer } = await import('nodemailer/lib/mail-composer/index.js'); // In the try-out only.
   const mail = new MailComposer({
@@ -111,7 +111,7 @@ async function sendSample(parts: PortParts, technology: 'smime' | 'openpgp'): Pr
     messageId: `<${randomUUID()}@example.org>`,
     text: 'Dear Bob,\n\nhere are the results we spoke about. Only you can read them.\n\nAlice\n',
   }).compile();
-  await submit(portOf(parts, 'inside'), DEMO_USER, to, await mail.build());
+  await submit(portOf(deps, 'inside'), DEMO_USER, to, await mail.build());
 }
 
 async function submit(port: number, from: string, to: string, mail: Buffer): Promise<void> {

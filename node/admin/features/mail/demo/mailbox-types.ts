@@ -39,7 +39,7 @@ interface MailboxReading {
 }
 
 /** Only in the try-out; everything that left the gateway ends here, nothing leaves the machine. */
-export interface MailboxPort {
+export interface MailboxService {
   list(): Promise<readonly MailboxRow[]>;
   get(id: string): Promise<MailboxMail | null>;
   /** Sends a mail from a demonstration user to the demonstration partner through the gateway. */

@@ -10,11 +10,11 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { DevicesPort } from './devices-types.ts';
+import type { DevicesService } from './devices-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly devices: DevicesPort;
+  interface AdminServices {
+    readonly devices: DevicesService;
   }
 }
 
@@ -28,17 +28,17 @@ const certificate = z.union([
   z.strictObject({ by: z.literal('name'), name: line(253), authority: pem }),
 ]);
 
-export const devicesProcedures = router({
+export const devicesRouter = router({
   list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.devices.state(),
+    ctx.services.devices.state(),
   ),
 
   add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: deviceSettingsSchema, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.devices.add)),
+    .mutation(forwardTo((services) => services.devices.add)),
   change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: deviceSettingsSchema, reason }))
-    .mutation(forwardTo((ports) => ports.devices.change)),
+    .mutation(forwardTo((services) => services.devices.change)),
   newPassword: change({
     access: 'mail-flow',
     scope: 'gateway',
@@ -52,10 +52,10 @@ export const devicesProcedures = router({
         reason: optionalReason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.devices.newPassword)),
+    .mutation(forwardTo((services) => services.devices.newPassword)),
   dropPasswords: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(forwardTo((ports) => ports.devices.dropPasswords)),
+    .mutation(forwardTo((services) => services.devices.dropPasswords)),
   issueCertificate: change({
     access: 'mail-flow',
     scope: 'gateway',
@@ -63,20 +63,20 @@ export const devicesProcedures = router({
     dangerous: true,
   })
     .input(z.strictObject({ name, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.devices.issueCertificate)),
+    .mutation(forwardTo((services) => services.devices.issueCertificate)),
   trustCertificate: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, certificate: pem, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.devices.trustCertificate)),
+    .mutation(forwardTo((services) => services.devices.trustCertificate)),
   trustName: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, host: line(253), authority: pem.nullable(), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.devices.trustName)),
+    .mutation(forwardTo((services) => services.devices.trustName)),
   distrust: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, certificate, reason }))
-    .mutation(forwardTo((ports) => ports.devices.distrust)),
+    .mutation(forwardTo((services) => services.devices.distrust)),
   switch: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, on: z.boolean(), reason }))
-    .mutation(forwardTo((ports) => ports.devices.switch)),
+    .mutation(forwardTo((services) => services.devices.switch)),
   remove: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(forwardTo((ports) => ports.devices.remove)),
+    .mutation(forwardTo((services) => services.devices.remove)),
 });

@@ -5,19 +5,19 @@ import { type DeviceCommand, deviceDecider, deviceStream } from '#domain/mail/de
 import type { DeviceSettings } from '#domain/mail/devices/device-settings.ts';
 import { readablePassword } from '#node/admin/features/access/operators/password.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { deviceMarksPath } from '#node/mail/receive/devices/device-access.ts';
 import { marksIn } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
 import { verifierText } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import type { DevicesPort } from './devices-types.ts';
+import type { DevicesService } from './devices-types.ts';
 
-export function devicesPort(parts: PortParts): DevicesPort {
-  const { models, settings, layout, ledger, keys } = parts;
+export function devicesService(deps: ServiceDeps): DevicesService {
+  const { models, settings, layout, ledger, keys } = deps;
   const send = async (name: string, command: DeviceCommand, by: Actor): Promise<void> => {
-    await perform(parts, deviceDecider, deviceStream(name), command, by);
+    await perform(deps, deviceDecider, deviceStream(name), command, by);
   };
   const known = (name: string) => {
     const device = models.devices.get(name);
@@ -63,7 +63,7 @@ export function devicesPort(parts: PortParts): DevicesPort {
         .replace(/-$/, '')}.devices.${settings.hostname}`;
       const issued = await issueDeviceCertificate({ ledger, keys }, host, metaOf(by)).catch(
         (error: Error) => {
-          throw unavailable(error);
+          throw toRefusal(error);
         },
       );
       if (!issued) throw new AdminRefusal('unavailable', 'The gateway has no authority of its own yet.');

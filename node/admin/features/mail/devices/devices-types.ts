@@ -35,7 +35,7 @@ export interface NewIdentity {
   readonly notAfterMs: number;
 }
 
-export interface DevicesPort {
+export interface DevicesService {
   state(): Promise<DevicesState>;
   add(request: { name: string; settings: DeviceSettings }, by: Actor): Promise<void>;
   change(request: { name: string; settings: DeviceSettings }, by: Actor): Promise<void>;

@@ -1,41 +1,41 @@
 /** Procedures about DKIM keys of mail domains, and about the checks of mail from outside. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DkimPort } from './dkim-types.ts';
+import type { DkimService } from './dkim-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly dkim: DkimPort;
+  interface AdminServices {
+    readonly dkim: DkimService;
   }
 }
 
 const domain = line(253).min(3);
 const name = line(63).min(1);
 
-export const dkimProcedures = router({
+export const dkimRouter = router({
   state: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.dkim.state(),
+    ctx.services.dkim.state(),
   ),
 
   make: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(forwardTo((ports) => ports.dkim.make)),
+    .mutation(forwardTo((services) => services.dkim.make)),
 
   look: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ domain, name }))
-    .mutation(({ ctx, input }) => ctx.ports.dkim.look(input)),
+    .mutation(({ ctx, input }) => ctx.services.dkim.look(input)),
 
   use: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, name, unchecked: z.boolean().optional(), reason }))
-    .mutation(forwardTo((ports) => ports.dkim.use)),
+    .mutation(forwardTo((services) => services.dkim.use)),
 
   stop: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(forwardTo((ports) => ports.dkim.stop)),
+    .mutation(forwardTo((services) => services.dkim.stop)),
 
   revoke: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, name, reason }))
-    .mutation(forwardTo((ports) => ports.dkim.revoke)),
+    .mutation(forwardTo((services) => services.dkim.revoke)),
 
   chooseChecks: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(
@@ -46,5 +46,5 @@ export const dkimProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.dkim.chooseChecks)),
+    .mutation(forwardTo((services) => services.dkim.chooseChecks)),
 });

@@ -7,18 +7,18 @@ import { MAIL_CHECKS_STREAM, mailChecksDecider } from '#domain/mail/dkim/mail-ch
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
+  awaitReadModels,
   metaOf,
-  type PortParts,
   perform,
   refusal,
-  seen,
-  unavailable,
+  type ServiceDeps,
+  toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { generateKey } from '#node/pki/ca/generate-key.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { appendSurely, draftOf } from '#node/storage/ledger/execute.ts';
-import type { DkimKeysRow, DkimPort, FoundRecord } from './dkim-types.ts';
+import type { DkimKeysRow, DkimService, FoundRecord } from './dkim-types.ts';
 
 const DNS_MS = 10_000;
 /** As long as mails are tried again, and some days for servers that check late. */
@@ -30,16 +30,16 @@ const KINDS: readonly { algorithm: DkimKey['algorithm']; suffix: string; key: Ke
   { algorithm: 'ed25519-sha256', suffix: '-ed', key: { type: 'ed25519' } },
 ];
 
-interface Parts extends PortParts {
+interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'dnsRecords'>;
 }
 
-export function dkimPort(parts: Parts): DkimPort {
-  const { models, settings, fetch } = parts;
+export function dkimService(deps: Deps): DkimService {
+  const { models, settings, fetch } = deps;
   const { dkim, people } = models;
 
   const keysOf = (domain: string, name: string): DkimKeys => {
-    const found = dkim.of(domain).find((one) => one.name === name);
+    const found = dkim.of(domain).find((item) => item.name === name);
     if (!found) throw new AdminRefusal('unknown', 'There are no such DKIM keys.');
     return found;
   };
@@ -76,32 +76,32 @@ export function dkimPort(parts: Parts): DkimPort {
       const domain = domainOf(request.domain);
       if (people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
       const name = `sealgate${dkim.of(domain).length + 1}`;
-      await makeKeys(parts, domain, name, by).catch((error: Error) => {
-        throw unavailable(error);
+      await makeKeys(deps, domain, name, by).catch((error: Error) => {
+        throw toRefusal(error);
       });
-      await seen(parts);
+      await awaitReadModels(deps);
       return rowOf(domain, keysOf(domain, name));
     },
     look: async ({ domain, name }) => look(domainOf(domain), keysOf(domainOf(domain), name)),
-    async use({ domain: typed, name, unchecked = false }, by) {
-      const domain = domainOf(typed);
+    async use({ domain: input, name, unchecked = false }, by) {
+      const domain = domainOf(input);
       const keys = keysOf(domain, name);
       const bad = unchecked ? [] : (await look(domain, keys)).filter(({ found }) => found !== 'ours');
       if (keys.status !== 'revoked' && bad.length > 0) {
-        const why = bad.map((one) => `${one.name}: ${WHY_NOT[one.found]}`).join('; ');
+        const why = bad.map((item) => `${item.name}: ${WHY_NOT[item.found]}`).join('; ');
         throw new AdminRefusal('not-allowed', `DNS does not have the records of these keys yet. ${why}.`);
       }
       const command = { type: 'SignWithDkimKeys', name, at: by.atMs } as const;
-      await perform(parts, dkimDecider, dkimStream(domain), command, by);
+      await perform(deps, dkimDecider, dkimStream(domain), command, by);
     },
     async stop({ domain }, by) {
       const command = { type: 'StopDkimSigning', at: by.atMs } as const;
-      await perform(parts, dkimDecider, dkimStream(domainOf(domain)), command, by);
+      await perform(deps, dkimDecider, dkimStream(domainOf(domain)), command, by);
     },
-    async revoke({ domain: typed, name }, by) {
-      const domain = domainOf(typed);
+    async revoke({ domain: input, name }, by) {
+      const domain = domainOf(input);
       const command = { type: 'RevokeDkimKeys', name, at: by.atMs } as const;
-      await perform(parts, dkimDecider, dkimStream(domain), command, by);
+      await perform(deps, dkimDecider, dkimStream(domain), command, by);
       return rowOf(domain, keysOf(domain, name));
     },
     async chooseChecks({ listeners, seals, sealer }, by) {
@@ -112,7 +112,7 @@ export function dkimPort(parts: Parts): DkimPort {
         throw new AdminRefusal('unknown', `There is no such listener. There are: ${known.join(', ')}.`);
       }
       const command = { type: 'ChooseMailChecks', listeners, seals, sealer: domain, at: by.atMs } as const;
-      await perform(parts, mailChecksDecider, MAIL_CHECKS_STREAM, command, by);
+      await perform(deps, mailChecksDecider, MAIL_CHECKS_STREAM, command, by);
     },
   };
 }
@@ -127,12 +127,12 @@ const WHY_NOT: Readonly<Record<FoundRecord['found'], string>> = {
 };
 
 /** The private keys and what they are for, recorded in one step. */
-async function makeKeys(parts: Parts, domain: string, name: string, by: Actor): Promise<void> {
+async function makeKeys(deps: Deps, domain: string, name: string, by: Actor): Promise<void> {
   const owner = { kind: 'authority', id: `dkim-${domain}` } as const;
   const meta = metaOf(by);
   const made = await Promise.all(
     KINDS.map(async ({ algorithm, suffix, key }, index) => {
-      const { keyId, publicKey, draft } = await generateKey(parts, key, owner, 'sign', meta);
+      const { keyId, publicKey, draft } = await generateKey(deps, key, owner, 'sign', meta);
       const facts: DkimKey = {
         algorithm,
         selector: `${name}${suffix}`,
@@ -143,14 +143,14 @@ async function makeKeys(parts: Parts, domain: string, name: string, by: Actor): 
     }),
   );
   const stream = dkimStream(domain);
-  const stored = await parts.ledger.readStream(stream);
+  const stored = await deps.ledger.readStream(stream);
   const command = { type: 'MakeDkimKeys', name, keys: made.map(({ facts }) => facts), at: by.atMs } as const;
   const decision = dkimDecider.decide(command, foldStream(dkimDecider, stored));
   if (decision.kind === 'refused') throw refusal(decision.refusal);
   const events = decision.events.map((event, index) =>
     draftOf(dkimDecider, stream, event, meta, made.length + index),
   );
-  await appendSurely(parts.ledger, [...made.map(({ draft }) => draft), ...events], {
+  await appendSurely(deps.ledger, [...made.map(({ draft }) => draft), ...events], {
     stream,
     version: stored.length,
   });

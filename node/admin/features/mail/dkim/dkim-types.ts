@@ -35,7 +35,7 @@ export interface FoundRecord {
   readonly found: PublishedKey | 'unknown';
 }
 
-export interface DkimPort {
+export interface DkimService {
   state(): Promise<DkimState>;
   /** New keys, which do not sign yet. Gives what is to be published. */
   make(request: { domain: string }, by: Actor): Promise<DkimKeysRow>;

@@ -86,9 +86,9 @@ function mailboxFinder(
     const readers = copies.flatMap((copy) => (copy.protection === 'webmail' ? [copy.deliverTo] : []));
     const known = marksOf(recipient, ...readers);
     if (readers.length === 0 && known.length === 0) return {};
-    const [told] = wordsTo(...readers);
+    const [announcement] = wordsTo(...readers);
     const marks = [
-      ...(told ? [{ atMs: told.atMs, act: 'announced' as const }] : []),
+      ...(announcement ? [{ atMs: announcement.atMs, act: 'announced' as const }] : []),
       ...known.map(({ atMs, act }) => ({ atMs, act })),
     ];
     return { mailbox: marks.sort((a, b) => a.atMs - b.atMs) };
@@ -102,13 +102,13 @@ function timeOf({ received, decided, sent }: MailParts): number {
 
 const TIME_HEX_CHARS = 12; // Milliseconds until the year 10889.
 
-export const timeText = (atMs: number): string => atMs.toString(16).padStart(TIME_HEX_CHARS, '0');
+export const formatTimeKey = (atMs: number): string => atMs.toString(16).padStart(TIME_HEX_CHARS, '0');
 /** `<hex ms>!<id>`: sorts by time, the same on every gateway; also the cursor of a search. */
 export const momentOf = (parts: MailParts, spoolId: string): string =>
-  `${timeText(timeOf(parts))}!${spoolId}`;
+  `${formatTimeKey(timeOf(parts))}!${spoolId}`;
 export const idOf = (moment: string): string => moment.slice(TIME_HEX_CHARS + 1);
 
-export function traceOf(spoolId: string, parts: MailParts): MailTrace {
+export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
   const { received, decided } = parts;
   const others = othersSent(parts);
   const mailboxOf = mailboxFinder(parts, others);

@@ -8,14 +8,14 @@
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { idOf, momentOf, traceOf } from './build-trace.ts';
-import { type PlainAnswer, plainAnswer } from './explain-outcome.ts';
-import { type FlowQuestion, type FlowRow, flowRows } from './flow-steps.ts';
+import { buildTrace, idOf, momentOf } from './build-trace.ts';
+import { explainOutcome, type PlainAnswer } from './explain-outcome.ts';
+import { type FlowQuery, type FlowRow, flowRows } from './flow-steps.ts';
 import { type TimelineEntry, timelineOf } from './timeline.ts';
 import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';
-import { mergedParts } from './trace-parts.ts';
+import { mergeParts } from './trace-parts.ts';
 import { directionOf } from './trace-postings.ts';
-import type { TraceAnswerSource, TraceQuestion } from './trace-query.ts';
+import type { TraceQuery, TraceResponseSource } from './trace-query.ts';
 import { type MailParts, NO_PARTS } from './trace-records.ts';
 import { foundByTerms, isInTime, type TraceSearch } from './trace-search.ts';
 import { termsOf } from './trace-terms.ts';
@@ -45,14 +45,14 @@ export interface MailPage {
   readonly silent: readonly SilentGateway[];
 }
 
-interface Told {
+interface Explained {
   readonly timeline: readonly TimelineEntry[];
   /** Why it left as it did: of each recipient of the decision, in its order. */
   readonly answers: readonly PlainAnswer[];
 }
 
 export interface MailStory {
-  readonly mail: (MailTrace & Origins & Told) | null;
+  readonly mail: (MailTrace & Origins & Explained) | null;
   readonly silent: readonly SilentGateway[];
 }
 
@@ -63,28 +63,28 @@ export interface MailFlow {
   readonly silent: readonly string[];
 }
 
-export interface AllTraces {
+export interface ClusterTraces {
   search(request: TraceSearch): Promise<MailPage>;
   get(spoolId: string): Promise<MailStory>;
-  flow(question: FlowQuestion): Promise<MailFlow>;
+  flow(query: FlowQuery): Promise<MailFlow>;
 }
 
 /** What one gateway answered; null: nothing, in the time it had. */
-export interface GatewayAnswer {
+export interface GatewayResponse {
   readonly node: string;
   readonly name: string;
-  readonly sources: readonly TraceAnswerSource[] | null;
+  readonly sources: readonly TraceResponseSource[] | null;
 }
 
 /**
  * Asks this gateway and all others, within a bounded time: `withinMs` for what takes longer than a look into an index. One
  * answer alone: a gateway on its own.
  */
-export type AskGateways = (question: TraceQuestion, withinMs?: number) => Promise<readonly GatewayAnswer[]>;
+export type QueryGateways = (query: TraceQuery, withinMs?: number) => Promise<readonly GatewayResponse[]>;
 
 interface Source {
   readonly origin: TraceOrigin;
-  readonly answer: TraceAnswerSource;
+  readonly answer: TraceResponseSource;
 }
 
 /** For a reader who does not see everything. */
@@ -97,19 +97,19 @@ export interface TraceView {
 const WHOLE: TraceView = { of: (mail) => mail, isFoundBy: () => true };
 
 /** Of all mails: it knows no organisations. */
-async function flowOf(ask: AskGateways, question: FlowQuestion): Promise<MailFlow> {
-  const answers = (await ask(question)).map(({ name, sources }) => ({ name, steps: sources?.[0]?.flow }));
+async function flowOf(ask: QueryGateways, query: FlowQuery): Promise<MailFlow> {
+  const answers = (await ask(query)).map(({ name, sources }) => ({ name, steps: sources?.[0]?.flow }));
   return {
-    stepMs: question.stepHours * HOUR_MS,
+    stepMs: query.stepHours * HOUR_MS,
     rows: flowRows(
-      question,
+      query,
       answers.map(({ steps = [] }) => steps),
     ),
     silent: answers.filter(({ steps }) => steps === undefined).map(({ name }) => name),
   };
 }
 
-async function searchAll(ask: AskGateways, view: TraceView, request: TraceSearch): Promise<MailPage> {
+async function searchAll(ask: QueryGateways, view: TraceView, request: TraceSearch): Promise<MailPage> {
   const { compare } = directionOf(request);
   const { before, limit, state } = request;
   const found = chosen(await ask({ ask: 'find', ...request }));
@@ -124,17 +124,17 @@ async function searchAll(ask: AskGateways, view: TraceView, request: TraceSearch
   if (named.size === 0) return { rows: [], next: end, silent: found.silent };
   const known = chosen(await ask({ ask: 'parts', spoolIds: [...named.keys()] }));
   const rows = [...named].flatMap(([id, here]) => {
-    const { parts, gateways, each } = told(known, id);
+    const { parts, gateways, each } = combineSources(known, id);
     const [moment = ''] = [...here, ...(each.length > 1 ? foundAt(request, id, each) : [])].sort();
     const seen = each.length === 0 ? null : view.of(parts);
     if (seen === null || !view.isFoundBy(request, id, seen)) return [];
-    const row = rowOf(traceOf(id, seen));
-    const fits = state === null || row.state === state;
-    return isHere(moment) && fits ? [{ moment, row: { ...row, gateways } }] : [];
+    const row = rowOf(buildTrace(id, seen));
+    const matches = state === null || row.state === state;
+    return isHere(moment) && matches ? [{ moment, row: { ...row, gateways } }] : [];
   });
   rows.sort((a, b) => compare(a.moment, b.moment));
   // A gateway of an earlier version may understand the second question only.
-  const silent = joinedSilent([...known.silent, ...found.silent]);
+  const silent = mergeUnreachable([...known.silent, ...found.silent]);
   return { rows: rows.map(({ row }) => row), next: end, silent };
 }
 
@@ -147,23 +147,23 @@ function foundAt(request: TraceSearch, spoolId: string, each: readonly MailParts
 }
 
 /** Of several answers each gateway once; it has a copy when it had one each time. */
-export const joinedSilent = (all: readonly SilentGateway[]): SilentGateway[] =>
+export const mergeUnreachable = (all: readonly SilentGateway[]): SilentGateway[] =>
   [...Map.groupBy(all, ({ name }) => name)].map(([name, same]) => ({
     name,
     hasCopy: same.every(({ hasCopy }) => hasCopy),
   }));
 
-export function allTraces(ask: AskGateways, view: TraceView = WHOLE): AllTraces {
+export function clusterTraces(ask: QueryGateways, view: TraceView = WHOLE): ClusterTraces {
   return {
     search: (request) => searchAll(ask, view, request),
-    flow: (question) => flowOf(ask, question),
+    flow: (query) => flowOf(ask, query),
     async get(spoolId) {
       const known = chosen(await ask({ ask: 'parts', spoolIds: [spoolId] }));
-      const { parts, gateways, each } = told(known, spoolId);
+      const { parts, gateways, each } = combineSources(known, spoolId);
       const seen = each.length > 0 ? view.of(parts) : null;
       if (!seen) return { mail: null, silent: known.silent };
-      const mail = traceOf(spoolId, seen);
-      const answers = mail.decision?.recipients.map(plainAnswer) ?? [];
+      const mail = buildTrace(spoolId, seen);
+      const answers = mail.decision?.recipients.map(explainOutcome) ?? [];
       return { mail: { ...mail, timeline: timelineOf(seen), answers, gateways }, silent: known.silent };
     },
   };
@@ -176,13 +176,13 @@ interface Chosen {
 }
 
 /** Of each gateway its own answer; of one that gave none, the copies that others have. */
-function chosen(answers: readonly GatewayAnswer[]): Chosen {
+function chosen(answers: readonly GatewayResponse[]): Chosen {
   const sources: Source[] = [];
   const copied = new Set<string>();
   const names = new Map(answers.map(({ node, name }) => [node, name]));
-  const present = new Set(answers.filter((one) => one.sources !== null).map(({ node }) => node));
-  for (const { node, name, sources: told } of answers) {
-    for (const answer of told ?? []) {
+  const present = new Set(answers.filter((item) => item.sources !== null).map(({ node }) => node));
+  for (const { node, name, sources: responseSources } of answers) {
+    for (const answer of responseSources ?? []) {
       const of = answer.of ?? node;
       if (answer.of !== null && present.has(of)) continue;
       if (answer.of !== null) copied.add(of);
@@ -192,23 +192,23 @@ function chosen(answers: readonly GatewayAnswer[]): Chosen {
     }
   }
   const silent = answers
-    .filter((one) => one.sources === null)
+    .filter((item) => item.sources === null)
     .map(({ node, name }) => ({ name, hasCopy: copied.has(node) }));
   return { sources, silent, isAlone: answers.length === 1 };
 }
 
-function told(
+function combineSources(
   { sources, isAlone }: Chosen,
   spoolId: string,
 ): { parts: MailParts; gateways: TraceOrigin[]; each: MailParts[] } {
   const each: MailParts[] = [];
   const origins = new Map<string, TraceOrigin>();
   for (const { origin, answer } of sources) {
-    const mail = answer.mails.find((one) => one.spoolId === spoolId);
+    const mail = answer.mails.find((item) => item.spoolId === spoolId);
     if (!mail) continue;
     each.push(mail.parts);
     origins.set(origin.name, origin);
   }
   const gateways = isAlone ? [] : [...origins.values()];
-  return { parts: each.reduce(mergedParts, NO_PARTS), gateways, each };
+  return { parts: each.reduce(mergeParts, NO_PARTS), gateways, each };
 }

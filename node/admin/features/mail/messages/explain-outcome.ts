@@ -45,7 +45,7 @@ const stepsOf = ({ reasons, reasonCodes }: Decided): Message[] =>
   reasonCodes?.filter((one) => typeof one !== 'string') ??
   reasons.flatMap((text) => LEGACY_STEPS.find(([prefix]) => text.startsWith(prefix))?.[1] ?? []);
 
-export function plainAnswer(decided: Decided): PlainAnswer {
+export function explainOutcome(decided: Decided): PlainAnswer {
   const { rule: name, end, why, copies } = decided;
   const rule = name ?? '';
   // It is the lookup, not the rule, that makes the message wait.

@@ -24,7 +24,7 @@ export interface CountedLine {
   readonly keys: readonly string[];
   /** Of a delivery: since the mail began to arrive. */
   readonly transitMs: number | null;
-  readonly told: { readonly message: string; readonly facts: object } | null;
+  readonly logEntry: { readonly message: string; readonly facts: object } | null;
 }
 
 export type IsOurs = (address: string) => boolean;
@@ -52,7 +52,7 @@ export function countedLine(journal: CountedJournal, line: string, isOurs: IsOur
     if (typeof record.atMs !== 'number') return null;
     const counted =
       journal === 'receive' ? received(record) : journal === 'send' ? sent(record) : decided(record, isOurs);
-    return counted && { atMs: record.atMs, transitMs: null, told: null, ...counted };
+    return counted && { atMs: record.atMs, transitMs: null, logEntry: null, ...counted };
   } catch {
     return null;
   }
@@ -64,7 +64,7 @@ function received({ event, spoolId, zone, listener, sizeBytes }: Received): Coun
   if (event === 'refused') return { keys: ['refused'] };
   if (event !== 'received') return null;
   const facts = { spoolId, zone, listener, sizeBytes };
-  return { keys: [`received ${zone}`], told: { message: 'mail received', facts } };
+  return { keys: [`received ${zone}`], logEntry: { message: 'mail received', facts } };
 }
 
 function decided(report: MailReport & { readonly event: string }, isOurs: IsOurs): Counted {
@@ -77,7 +77,7 @@ function decided(report: MailReport & { readonly event: string }, isOurs: IsOurs
     return `${direction} ${direction === 'incoming' ? cameAs(verdict, left) : left} ${OUTCOMES[end]}`;
   });
   const facts = { spoolId, position, results: [...new Set(results)] };
-  return { keys: results.map((result) => `decided ${result}`), told: { message: 'mail decided', facts } };
+  return { keys: results.map((result) => `decided ${result}`), logEntry: { message: 'mail decided', facts } };
 }
 
 /** What protected it on its way here. A signature counts only when it holds. */
@@ -97,6 +97,6 @@ function sent({ event, atMs, traceId, queueId, reply, tls, attempts }: SendTrace
   return {
     keys: [`sent ${event}`],
     transitMs: beganMs === null ? null : Math.max(0, atMs - beganMs),
-    told: { message: `mail ${event}`, facts: { spoolId: traceId, queueId, code, tls, attempts } },
+    logEntry: { message: `mail ${event}`, facts: { spoolId: traceId, queueId, code, tls, attempts } },
   };
 }

@@ -16,14 +16,14 @@ const STEPS: Readonly<Record<FlowRange, { readonly stepHours: number; readonly s
   '30d': { stepHours: 24, steps: 30 },
 };
 
-export const flowQuestionSchema = z.strictObject({
+export const flowQuerySchema = z.strictObject({
   ask: z.literal('flow'),
   /** Since 1970. */
   firstHour: z.number().int(),
   stepHours: z.number().int().min(1).max(24),
   steps: z.number().int().min(1).max(STEPS_MAX),
 });
-export type FlowQuestion = z.infer<typeof flowQuestionSchema>;
+export type FlowQuery = z.infer<typeof flowQuerySchema>;
 
 /** `queueAgeMs`: the most that the oldest mail of the queue was seen to have; null: nobody looked. */
 const stepSchema = z.object({ counts: z.record(z.string(), z.number()), queueAgeMs: z.number().nullable() });
@@ -48,7 +48,7 @@ export interface FlowRow {
 }
 
 /** The last step is the one under way. Steps begin at full hours, and days at the reader's midnight or the full hour next to it. */
-export function flowQuestion(range: FlowRange, nowMs: number, aheadOfUtcMinutes: number): FlowQuestion {
+export function flowQuery(range: FlowRange, nowMs: number, aheadOfUtcMinutes: number): FlowQuery {
   const { stepHours, steps } = STEPS[range];
   const ahead = Math.round(aheadOfUtcMinutes / 60);
   const last = Math.floor((nowMs / HOUR_MS + ahead) / stepHours) * stepHours - ahead;
@@ -66,14 +66,14 @@ export function mergeStep(parts: readonly (FlowStep | undefined)[]): FlowStep {
   return { counts, queueAgeMs };
 }
 
-export function flowRows(question: FlowQuestion, gateways: readonly (readonly FlowStep[])[]): FlowRow[] {
-  return Array.from({ length: question.steps }, (_, step): FlowRow => {
+export function flowRows(query: FlowQuery, gateways: readonly (readonly FlowStep[])[]): FlowRow[] {
+  return Array.from({ length: query.steps }, (_, step): FlowRow => {
     const { counts, queueAgeMs } = mergeStep(gateways.map((steps) => steps[step]));
     const of = (key: string): number => counts[key] ?? 0;
     const ways = (direction: string) =>
       Object.fromEntries(LEFT_AS.map((way) => [way, of(`decided ${direction} ${way} passed`)]));
     return {
-      fromMs: (question.firstHour + step * question.stepHours) * HOUR_MS,
+      fromMs: (query.firstHour + step * query.stepHours) * HOUR_MS,
       fromInside: of('received inside'),
       fromOutside: of('received outside'),
       refused: of('refused'),

@@ -23,7 +23,7 @@ import {
   type FlowCounts,
   type IsOurs,
 } from './flow-counts.ts';
-import { type FlowQuestion, type FlowStep, mergeStep } from './flow-steps.ts';
+import { type FlowQuery, type FlowStep, mergeStep } from './flow-steps.ts';
 
 const FOLLOW_MS = 2_000; // So late a mail stands in the operators' log.
 const SAVE_MS = 60_000; // A crash costs reading a minute's lines again.
@@ -46,7 +46,7 @@ export type FlowTotals = Readonly<Pick<Tally, 'totals' | 'transit'>>;
 
 export interface FlowTally {
   totals(): Promise<FlowTotals>;
-  steps(question: FlowQuestion): Promise<FlowStep[]>;
+  steps(query: FlowQuery): Promise<FlowStep[]>;
   /** Of the oldest mail in the queue, now; the journals do not tell it. */
   noteQueueAge(atMs: number, ageMs: number): void;
   close(): Promise<void>;
@@ -73,9 +73,9 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
         const counted = countedLine(journal, line, isOurs);
         if (counted === null || counted.atMs < countedUntilMs) continue;
         add(tally, counted);
-        const { atMs, told } = counted;
+        const { atMs, logEntry } = counted;
         newestMs = Math.max(newestMs, atMs + 1);
-        if (told && atMs >= tellsFromMs) log.info({ ...told.facts, atMs }, told.message);
+        if (logEntry && atMs >= tellsFromMs) log.info({ ...logEntry.facts, atMs }, logEntry.message);
       }
       tally.tails[journal] = { ...checkpoint, newestMs };
       isChanged = true;
@@ -108,7 +108,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs): FlowTal
   const stop = poll(FOLLOW_MS, follow, complain);
   return {
     totals: () => catchUp().then(() => tally),
-    steps: (question) => catchUp().then(() => stepsOf(tally, question)),
+    steps: (query) => catchUp().then(() => stepsOf(tally, query)),
     noteQueueAge(atMs, ageMs) {
       const hour = hourOf(tally, atMs);
       if (hour.queueAgeMs !== null && hour.queueAgeMs >= ageMs) return;
@@ -147,7 +147,7 @@ function add(tally: Tally, { atMs, keys, transitMs }: CountedLine): void {
   for (const bound of TRANSIT_BOUNDS_SECONDS) if (transitMs <= bound * 1000) count(transit.within, bound);
 }
 
-function stepsOf({ hours }: Tally, { firstHour, stepHours, steps }: FlowQuestion): FlowStep[] {
+function stepsOf({ hours }: Tally, { firstHour, stepHours, steps }: FlowQuery): FlowStep[] {
   return Array.from({ length: steps }, (_, step) =>
     mergeStep(Array.from({ length: stepHours }, (__, hour) => hours[firstHour + step * stepHours + hour])),
   );

@@ -5,31 +5,31 @@
 
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { HeldRecords } from '#node/admin/features/policy/records/local-records.ts';
+import type { LocalRecords } from '#node/admin/features/policy/records/local-records.ts';
 import { readSeenAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { IsOurs } from './flow-counts.ts';
 import { type FlowTally, openFlowTally } from './flow-tally.ts';
 import { openTraceIndex, type TraceIndex } from './trace-index.ts';
-import type { TraceAnswer, TraceAnswerSource, TraceQuestion } from './trace-query.ts';
+import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
 
 const OWNER = /^[a-z0-9-]{1,80}$/;
 
-export interface HeldTraces {
+export interface LocalTraces {
   /** Of this gateway's own mails. */
   readonly flow: FlowTally;
-  answer(question: TraceQuestion): Promise<TraceAnswer>;
+  answer(query: TraceQuery): Promise<TraceResponse>;
   close(): Promise<void>;
 }
 
-export async function heldTraces(
+export async function localTraces(
   layout: Layout,
   log: Log,
-  records: HeldRecords,
+  records: LocalRecords,
   isOurs: IsOurs,
   keptDays?: number,
-): Promise<HeldTraces> {
+): Promise<LocalTraces> {
   const flow = openFlowTally(layout, log, isOurs);
   const folders = { journals: layout.trace, index: join(layout.web, 'trace-index') };
   const own = await openTraceIndex(folders, log, keptDays);
@@ -57,15 +57,15 @@ export async function heldTraces(
 
   return {
     flow,
-    async answer(question) {
-      if (question.ask === 'flow') return onlyOwn({ flow: await flow.steps(question) });
-      if (question.ask === 'authorities') {
+    async answer(query) {
+      if (query.ask === 'flow') return onlyOwn({ flow: await flow.steps(query) });
+      if (query.ask === 'authorities') {
         return onlyOwn({ authorities: readSeenAuthorities(layout) });
       }
-      if (question.ask === 'decisions') return onlyOwn({ records: await records.of(question) });
-      if (question.ask === 'try-draft') return onlyOwn({ tried: await records.tryDraft(question) });
+      if (query.ask === 'decisions') return onlyOwn({ records: await records.of(query) });
+      if (query.ask === 'try-draft') return onlyOwn({ tried: await records.tryDraft(query) });
       const sources = [[null, own] as const, ...(await copied())];
-      return { sources: await Promise.all(sources.map(([of, index]) => answerFrom(of, index, question))) };
+      return { sources: await Promise.all(sources.map(([of, index]) => answerFrom(of, index, query))) };
     },
     async close() {
       await flow.close();
@@ -74,22 +74,22 @@ export async function heldTraces(
   };
 }
 
-const onlyOwn = (told: Partial<TraceAnswerSource>): TraceAnswer => ({
-  sources: [{ of: null, moments: [], next: null, mails: [], ...told }],
+const onlyOwn = (source: Partial<TraceResponseSource>): TraceResponse => ({
+  sources: [{ of: null, moments: [], next: null, mails: [], ...source }],
 });
 
 async function answerFrom(
   of: string | null,
   index: TraceIndex,
-  question: Extract<TraceQuestion, { ask: 'find' | 'parts' }>,
-): Promise<TraceAnswerSource> {
-  switch (question.ask) {
+  query: Extract<TraceQuery, { ask: 'find' | 'parts' }>,
+): Promise<TraceResponseSource> {
+  switch (query.ask) {
     case 'find': {
-      const { moments, next } = await index.find(question);
+      const { moments, next } = await index.find(query);
       return { of, moments: [...moments], next, mails: [] };
     }
     case 'parts':
-      return { of, moments: [], next: null, mails: [...(await index.parts(question.spoolIds))] };
+      return { of, moments: [], next: null, mails: [...(await index.parts(query.spoolIds))] };
   }
 }
 

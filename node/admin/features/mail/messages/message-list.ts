@@ -5,7 +5,7 @@
  * sorted, and `next` leads to older ones. So no question costs more than ten searches, however many traces there are.
  */
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
-import { type AllTraces, joinedSilent, type MailPage } from './cluster-traces.ts';
+import { type ClusterTraces, type MailPage, mergeUnreachable } from './cluster-traces.ts';
 import { ROWS_MAX } from './trace-query.ts';
 import type { TraceSearch } from './trace-search.ts';
 
@@ -17,14 +17,14 @@ export interface ListRequest extends Omit<TraceSearch, 'isOldestFirst'> {
   readonly order?: string | undefined;
 }
 
-export async function mailList(
-  traces: Pick<AllTraces, 'search'>,
-  { order = '-atMs', limit, ...asked }: ListRequest,
+export async function listMessages(
+  traces: Pick<ClusterTraces, 'search'>,
+  { order = '-atMs', limit, ...query }: ListRequest,
 ): Promise<MailPage> {
-  const request: Omit<TraceSearch, 'limit'> = order === 'atMs' ? { ...asked, isOldestFirst: true } : asked;
+  const request: Omit<TraceSearch, 'limit'> = order === 'atMs' ? { ...query, isOldestFirst: true } : query;
   const endMs = Date.now() + GATHER_MS_MAX;
   const pages: MailPage[] = [];
-  let { before } = asked;
+  let { before } = query;
   for (let left = limit; left > 0; left -= ROWS_MAX) {
     const page = await traces.search({ ...request, before, limit: Math.min(left, ROWS_MAX) });
     pages.push(page);
@@ -35,6 +35,6 @@ export async function mailList(
   return {
     rows: order.endsWith('atMs') ? rows : sortedRows(rows, order),
     next: before,
-    silent: joinedSilent(pages.flatMap(({ silent }) => silent)),
+    silent: mergeUnreachable(pages.flatMap(({ silent }) => silent)),
   };
 }

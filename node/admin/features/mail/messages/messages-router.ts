@@ -2,24 +2,24 @@
 
 import { z } from 'zod';
 import { orderInput } from '#node/admin/server/api/page-input.ts';
-import { meantBy } from '#node/admin/server/api/short-id.ts';
+import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { read, router } from '#node/admin/server/api/trpc.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import type { AllTraces } from './cluster-traces.ts';
-import { FLOW_RANGES, flowQuestion } from './flow-steps.ts';
-import { LIST_ROWS_MAX, mailList } from './message-list.ts';
+import type { ClusterTraces } from './cluster-traces.ts';
+import { FLOW_RANGES, flowQuery } from './flow-steps.ts';
+import { LIST_ROWS_MAX, listMessages } from './message-list.ts';
 import { MAIL_STATES } from './trace-model.ts';
 import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-query.ts';
 
 declare module '#node/admin/server/api/context.ts' {
   interface AdminContext {
-    readonly trace: AllTraces;
+    readonly trace: ClusterTraces;
   }
 }
 
 const ID_CHARS_MAX = 200;
 
-export const mailsProcedures = router({
+export const messagesRouter = router({
   list: read({
     access: 'mails',
     roles: ['network-operator', 'policy-operator'],
@@ -40,7 +40,7 @@ export const mailsProcedures = router({
         order: orderInput('atMs', 'sender', 'recipients', 'state'),
       }),
     )
-    .query(({ ctx, input }) => mailList(ctx.trace, input)),
+    .query(({ ctx, input }) => listMessages(ctx.trace, input)),
 
   flow: read({
     access: 'mails',
@@ -57,9 +57,7 @@ export const mailsProcedures = router({
         aheadOfUtcMinutes: z.number().int().min(-720).max(840).default(0),
       }),
     )
-    .query(({ ctx, input }) =>
-      ctx.trace.flow(flowQuestion(input.range, Date.now(), input.aheadOfUtcMinutes)),
-    ),
+    .query(({ ctx, input }) => ctx.trace.flow(flowQuery(input.range, Date.now(), input.aheadOfUtcMinutes))),
 
   get: read({
     access: 'mails',
@@ -72,13 +70,13 @@ export const mailsProcedures = router({
     // Also the beginning of an id, or the id of what was made of the mail.
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .query(async ({ ctx, input }) => {
-      const typed = spoolIdIn(input.spoolId) ?? input.spoolId;
-      const story = await ctx.trace.get(typed);
+      const entered = spoolIdIn(input.spoolId) ?? input.spoolId;
+      const story = await ctx.trace.get(entered);
       if (story.mail !== null) return story;
-      const found = await ctx.trace.search({ search: typed, state: null, before: null, limit: ROWS_MAX });
-      const candidates = found.rows.filter(({ spoolId }) => spoolId.startsWith(typed));
+      const found = await ctx.trace.search({ search: entered, state: null, before: null, limit: ROWS_MAX });
+      const candidates = found.rows.filter(({ spoolId }) => spoolId.startsWith(entered));
       if (candidates.length === 0) return story;
       const all = candidates.map(({ spoolId: id, recipients }) => ({ id, recipients }));
-      return ctx.trace.get(meantBy(typed, all, '').id);
+      return ctx.trace.get(resolveShortId(entered, all, '').id);
     }),
 });

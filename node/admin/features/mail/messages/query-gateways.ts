@@ -2,21 +2,21 @@
 
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import type { AskGateways, GatewayAnswer } from './cluster-traces.ts';
-import type { HeldTraces } from './local-traces.ts';
-import { traceAnswerSchema } from './trace-query.ts';
+import type { GatewayResponse, QueryGateways } from './cluster-traces.ts';
+import type { LocalTraces } from './local-traces.ts';
+import { traceResponseSchema } from './trace-query.ts';
 
-export function askingGateways(
-  held: HeldTraces,
+export function gatewayQuerier(
+  held: LocalTraces,
   others: Pick<OthersClient, 'trace'>,
   gateways: OtherGateways,
-): AskGateways {
-  return async (question, withinMs) => {
-    const own = held.answer(question).then(({ sources }) => ({ ...gateways.self(), sources }));
-    const text = JSON.stringify(question);
-    const told = gateways.ask((node) => others.trace(node, text, withinMs));
-    const answers = (await told).map(
-      ({ node, name, answer }): GatewayAnswer => ({
+): QueryGateways {
+  return async (query, withinMs) => {
+    const own = held.answer(query).then(({ sources }) => ({ ...gateways.self(), sources }));
+    const text = JSON.stringify(query);
+    const pending = gateways.ask((node) => others.trace(node, text, withinMs));
+    const answers = (await pending).map(
+      ({ node, name, answer }): GatewayResponse => ({
         node,
         name,
         sources: answer === null ? null : sourcesIn(answer),
@@ -27,9 +27,9 @@ export function askingGateways(
 }
 
 /** null: an answer of another version, which is none. */
-function sourcesIn(answer: string): GatewayAnswer['sources'] {
+function sourcesIn(answer: string): GatewayResponse['sources'] {
   try {
-    return traceAnswerSchema.parse(JSON.parse(answer)).sources;
+    return traceResponseSchema.parse(JSON.parse(answer)).sources;
   } catch {
     return null;
   }

@@ -2,23 +2,23 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { HeldTraces } from './local-traces.ts';
-import { traceQuestionSchema } from './trace-query.ts';
+import type { LocalTraces } from './local-traces.ts';
+import { traceQuerySchema } from './trace-query.ts';
 
 export function serveTraces(
   layout: Layout,
-  held: HeldTraces,
-  waiting: (question: unknown) => Promise<unknown>,
+  held: LocalTraces,
+  waiting: (query: unknown) => Promise<unknown>,
   log: Log,
 ): Promise<IpcServer> {
   return ipcServer(layout.traceSocket, {
     calls: {
-      async answer({ question }: { question: string }): Promise<string> {
-        const asked = traceQuestionSchema.safeParse(parsed(question));
-        if (!asked.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
-        return JSON.stringify(await held.answer(asked.data));
+      async answer({ question: query }: { question: string }): Promise<string> {
+        const request = traceQuerySchema.safeParse(parsed(query));
+        if (!request.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
+        return JSON.stringify(await held.answer(request.data));
       },
-      waiting: ({ question }: { question: unknown }) => waiting(question),
+      waiting: ({ question: query }: { question: unknown }) => waiting(query),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });

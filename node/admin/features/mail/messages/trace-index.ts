@@ -16,11 +16,11 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
-import { idOf, momentOf, timeText } from './build-trace.ts';
+import { formatTimeKey, idOf, momentOf } from './build-trace.ts';
 import { withRecords } from './trace-parts.ts';
 import type { Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './trace-records.ts';
-import { searchTraces, type TraceFinds, type TraceSearch, termPrefix } from './trace-search.ts';
+import { searchTraces, type TraceMatches, type TraceSearch, termPrefix } from './trace-search.ts';
 import { termsOf } from './trace-terms.ts';
 
 const FORMAT = '2'; // Of the keys.
@@ -34,7 +34,7 @@ export interface KnownParts {
 }
 
 export interface TraceIndex {
-  find(request: TraceSearch): Promise<TraceFinds>;
+  find(request: TraceSearch): Promise<TraceMatches>;
   /** Of these mails, what is known here; one of which nothing is known is left out. */
   parts(spoolIds: readonly string[]): Promise<readonly KnownParts[]>;
   close(): Promise<void>;
@@ -163,7 +163,7 @@ async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<
 }
 
 async function prune(store: Store, beforeMs: number): Promise<void> {
-  const end = `time!${timeText(beforeMs)}`;
+  const end = `time!${formatTimeKey(beforeMs)}`;
   let rows = 0;
   for await (const key of store.keys({ gt: 'time!', lt: end, limit: PRUNE_ROWS_MAX })) {
     rows += 1;

@@ -28,7 +28,7 @@ export function withRecords(parts: MailParts, records: readonly TraceRecord[]): 
 }
 
 /** What two gateways know of one mail: the second one took it over from the first. */
-export function mergedParts(a: MailParts, b: MailParts): MailParts {
+export function mergeParts(a: MailParts, b: MailParts): MailParts {
   const [older, newer] = (a.decided?.atMs ?? 0) <= (b.decided?.atMs ?? 0) ? [a, b] : [b, a];
   const decided = newer.decided ? decidedAnew(older, newer.decided) : older;
   return withLists({ ...decided, received: older.received ?? newer.received }, newer);
@@ -76,10 +76,13 @@ function withLists(parts: MailParts, more: Lists): MailParts {
 
 /** Transactions of one copy can end in the same millisecond: their recipients tell them apart. */
 function keptAttempts(sent: readonly Sent[]): Sent[] {
-  const all = inOrder(sent, (one) => `${one.atMs} ${one.queueId} ${one.event} ${one.recipients.join('\n')}`);
-  return lastOnes(all, ATTEMPTS_KEPT, (one) => {
-    const whom = one.recipients.length > 0 ? one.recipients : ['']; // None means all of the copy.
-    return outcomeOf(one) ? whom.map((address) => `${one.queueId} ${address}`) : [];
+  const all = inOrder(
+    sent,
+    (item) => `${item.atMs} ${item.queueId} ${item.event} ${item.recipients.join('\n')}`,
+  );
+  return lastOnes(all, ATTEMPTS_KEPT, (item) => {
+    const whom = item.recipients.length > 0 ? item.recipients : ['']; // None means all of the copy.
+    return outcomeOf(item) ? whom.map((address) => `${item.queueId} ${address}`) : [];
   });
 }
 

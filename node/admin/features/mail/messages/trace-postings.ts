@@ -94,10 +94,10 @@ export function listedPostings(moments: Iterable<string>, { compare }: Direction
 export function anyOf(all: readonly Postings[], { compare }: Direction): Postings {
   return {
     async beyond(bound) {
-      const firsts = await Promise.all(all.map((one) => one.beyond(bound)));
+      const firsts = await Promise.all(all.map((item) => item.beyond(bound)));
       return firsts.reduce((a, b) => (a === null || (b !== null && compare(b, a) < 0) ? b : a), null);
     },
-    close: async () => void (await Promise.all(all.map((one) => one.close()))),
+    close: async () => void (await Promise.all(all.map((item) => item.close()))),
   };
 }
 

@@ -9,7 +9,7 @@
 import { z } from 'zod';
 import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
 import { AUTHORITIES_MAX, seenSchema } from '#node/pki/validation/untrusted-authorities.ts';
-import { flowQuestionSchema, flowStepsSchema } from './flow-steps.ts';
+import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
 import { MAIL_STATES } from './trace-model.ts';
 import { mailPartsSchema } from './trace-records.ts';
 import { LEFT_WORDS } from './trace-terms.ts';
@@ -32,7 +32,7 @@ export const traceFilters = {
   untilMs: z.number().int().nonnegative().optional(),
 };
 
-export const traceQuestionSchema = z.discriminatedUnion('ask', [
+export const traceQuerySchema = z.discriminatedUnion('ask', [
   z.strictObject({
     ask: z.literal('find'),
     ...traceFilters,
@@ -44,7 +44,7 @@ export const traceQuestionSchema = z.discriminatedUnion('ask', [
     limit: z.number().int().min(1).max(ROWS_MAX),
   }),
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),
-  flowQuestionSchema,
+  flowQuerySchema,
   /** Those of signed mail that nobody has decided on. */
   z.strictObject({ ask: z.literal('authorities') }),
   /** What decisions about a mail saw; `aroundMs`: when it may have been decided. */
@@ -61,7 +61,7 @@ export const traceQuestionSchema = z.discriminatedUnion('ask', [
     sinceMs: z.number(),
   }),
 ]);
-export type TraceQuestion = z.infer<typeof traceQuestionSchema>;
+export type TraceQuery = z.infer<typeof traceQuerySchema>;
 
 /** From the journals of one gateway; `of` null: of the one that answers, else its copy of that node's. */
 const sourceSchema = z.object({
@@ -83,10 +83,10 @@ const sourceSchema = z.object({
   /** Of `try-draft`; absent: that gateway does not know this draft yet. */
   tried: z.custom<TriedMails>(isTried).optional(),
 });
-export type TraceAnswerSource = z.infer<typeof sourceSchema>;
+export type TraceResponseSource = z.infer<typeof sourceSchema>;
 
-export const traceAnswerSchema = z.object({ sources: z.array(sourceSchema) });
-export type TraceAnswer = z.infer<typeof traceAnswerSchema>;
+export const traceResponseSchema = z.object({ sources: z.array(sourceSchema) });
+export type TraceResponse = z.infer<typeof traceResponseSchema>;
 
 /** Its parts are many, and only counted and shown. */
 function isTried(value: unknown): boolean {

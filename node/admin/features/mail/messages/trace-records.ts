@@ -94,7 +94,7 @@ const lookSchema = z.looseObject({
   spoolId: z.string(),
   by: z.string(),
 });
-export type LookRecord = z.infer<typeof lookSchema>;
+export type AccessRecord = z.infer<typeof lookSchema>;
 
 /** Of `protect`: what became of a letter in the recipient's mailbox (node/mail/protect/webmail/apply-notification.ts). */
 const mailboxSchema = z.looseObject({
@@ -124,7 +124,7 @@ export interface MailParts {
   /** Absent: none. */
   readonly holds?: readonly EarlierHold[] | undefined;
   /** Absent: none. */
-  readonly looks?: readonly LookRecord[] | undefined;
+  readonly looks?: readonly AccessRecord[] | undefined;
   /** Absent: none. */
   readonly mailbox?: readonly MailboxRecord[] | undefined;
 }
@@ -148,7 +148,7 @@ export type TraceRecord =
   | { readonly of: 'send'; readonly spoolId: string; readonly record: Sent }
   | { readonly of: 'web'; readonly spoolId: string; readonly record: HeldActRecord }
   | { readonly of: 'mailbox'; readonly spoolId: string; readonly record: MailboxRecord }
-  | { readonly of: 'look'; readonly spoolId: string; readonly record: LookRecord };
+  | { readonly of: 'look'; readonly spoolId: string; readonly record: AccessRecord };
 
 export function readTraceLine(journal: JournalName, line: string): TraceRecord | null {
   let value: unknown;

@@ -6,7 +6,7 @@
  * that begins very many things is no list: the mails that fit the rest are looked at one by one.
  */
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { idOf, momentOf, timeText } from './build-trace.ts';
+import { formatTimeKey, idOf, momentOf } from './build-trace.ts';
 import type { MailState } from './trace-model.ts';
 import {
   anyOf,
@@ -52,13 +52,13 @@ export interface TraceSearch {
 }
 
 /** Which mails fit, by their moments, in the order that was asked for; `next` goes on beyond them, null = there are no more. */
-export interface TraceFinds {
+export interface TraceMatches {
   readonly moments: readonly string[];
   readonly next: string | null;
 }
 
 const STEPS_MAX = 40_000; // Some 200 ms of jumps and looks; whoever asks gets a cursor to go on from.
-const LOOKED_AT_ONCE = 64;
+const SCAN_BATCH_SIZE = 64;
 const LOOK_STEPS = 8; // Reading a mail costs as much as so many jumps.
 const TERMS_MAX = 40; // Different ones that begin with a word and are read side by side.
 const BEGUN_MAX = 4_000; // Keys of more terms than that, which are put in order of time.
@@ -84,15 +84,15 @@ interface Reading {
 
 /** Whether a moment lies in the time that a search asks for. */
 export const isInTime = ({ sinceMs, untilMs }: TraceSearch, moment: string): boolean =>
-  (sinceMs === undefined || moment > timeText(sinceMs)) &&
-  (untilMs === undefined || moment < timeText(untilMs + 1));
+  (sinceMs === undefined || moment > formatTimeKey(sinceMs)) &&
+  (untilMs === undefined || moment < formatTimeKey(untilMs + 1));
 
 /** Whether a search finds a mail by these terms, or by its id. */
 export function foundByTerms(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
   const { state, from, to, rule, left, server, search } = request;
   const begins = (fields: readonly TermField[], text: string): boolean => {
-    const begun = fields.flatMap((field) => [text, `@${text}`].map((one) => termOf(field, one)));
-    return [...terms].some((term) => begun.some((one) => term.startsWith(one)));
+    const started = fields.flatMap((field) => [text, `@${text}`].map((item) => termOf(field, item)));
+    return [...terms].some((term) => started.some((item) => term.startsWith(item)));
   };
   const given: [TermField, string | undefined][] = [
     ['from', from],
@@ -108,12 +108,12 @@ export function foundByTerms(request: TraceSearch, spoolId: string, terms: Reado
   );
 }
 
-export async function searchTraces(store: Store, request: TraceSearch): Promise<TraceFinds> {
+export async function searchTraces(store: Store, request: TraceSearch): Promise<TraceMatches> {
   const direction = directionOf(request);
   const filters = await filtersOf({ store, direction }, request);
   const { before, limit, sinceMs, untilMs } = request;
-  const until = untilMs === undefined ? NEWEST : timeText(untilMs + 1);
-  const oldest = sinceMs === undefined ? '' : timeText(sinceMs);
+  const until = untilMs === undefined ? NEWEST : formatTimeKey(untilMs + 1);
+  const oldest = sinceMs === undefined ? '' : formatTimeKey(sinceMs);
   const lists = filters.flatMap(({ postings }) => postings ?? []);
   const looked = filters.filter(({ postings }) => postings === null);
   const all = lists.length > 0 ? lists : [storedPostings(store, 'time!', direction)];
@@ -124,22 +124,22 @@ export async function searchTraces(store: Store, request: TraceSearch): Promise<
   let batch: string[] = [];
   /** Looks at those that are in all lists; the cursor when there is no room for more. */
   const take = async (): Promise<string | null> => {
-    const fitting = looked.length === 0 ? batch : await fittingOf(store, batch, looked);
+    const matching = looked.length === 0 ? batch : await fittingOf(store, batch, looked);
     steps.left -= looked.length === 0 ? 0 : batch.length * LOOK_STEPS;
     batch = [];
-    moments.push(...fitting.slice(0, limit - moments.length));
+    moments.push(...matching.slice(0, limit - moments.length));
     return moments.length >= limit ? (moments.at(-1) as string) : null;
   };
   try {
-    for await (const { moment, fits } of inAll(all, start, direction, steps)) {
+    for await (const { moment, fits: matches } of inAll(all, start, direction, steps)) {
       if (!isInTime(request, moment)) break;
-      if (fits) batch.push(moment);
+      if (matches) batch.push(moment);
       const isLast = steps.left <= 0;
-      if (!isLast && batch.length < (looked.length === 0 ? limit : LOOKED_AT_ONCE)) continue;
+      if (!isLast && batch.length < (looked.length === 0 ? limit : SCAN_BATCH_SIZE)) continue;
       const end = await take();
       // What was not compared with all lists comes first the next time.
       if (end !== null || steps.left <= 0)
-        return { moments, next: end ?? (fits ? moment : direction.justBefore(moment)) };
+        return { moments, next: end ?? (matches ? moment : direction.justBefore(moment)) };
     }
     return { moments, next: await take() };
   } finally {
@@ -156,7 +156,7 @@ async function fittingOf(
   return moments.filter((moment, i) => {
     const mail = stored[i];
     const terms = mail === undefined ? new Set<string>() : termsOf(JSON.parse(mail) as MailParts);
-    return filters.every(({ fits }) => fits(terms, idOf(moment)));
+    return filters.every(({ fits: matches }) => matches(terms, idOf(moment)));
   });
 }
 
@@ -204,27 +204,27 @@ function exactly({ store, direction }: Reading, terms: readonly string[]): Filte
 async function beginning(reading: Reading, fields: readonly TermField[], text: string): Promise<Filter> {
   const { store, direction } = reading;
   const texts = text.includes('@') ? [text] : [text, `@${text}`];
-  const begun = fields.flatMap((field) => texts.map((one) => termOf(field, one)));
+  const started = fields.flatMap((field) => texts.map((item) => termOf(field, item)));
   const whole: string[] = [];
-  for (const term of begun) if (await isKnown(store, term)) whole.push(term);
+  for (const term of started) if (await isKnown(store, term)) whole.push(term);
   if (whole.length > 0) return exactly(reading, whole);
-  const fits = (found: ReadonlySet<string>): boolean =>
-    [...found].some((one) => begun.some((term) => one.startsWith(term)));
-  const terms = await termsBehind(store, begun);
-  if (terms !== null) return { ...exactly(reading, terms), fits };
+  const matches = (found: ReadonlySet<string>): boolean =>
+    [...found].some((item) => started.some((term) => item.startsWith(term)));
+  const terms = await termsBehind(store, started);
+  if (terms !== null) return { ...exactly(reading, terms), fits: matches };
   const moments: string[] = [];
-  for (const term of begun) {
+  for (const term of started) {
     const range = { gte: `term!${term}`, lt: `term!${term}\uffff`, limit: BEGUN_MAX - moments.length + 1 };
     for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
-    if (moments.length > BEGUN_MAX) return { postings: null, fits };
+    if (moments.length > BEGUN_MAX) return { postings: null, fits: matches };
   }
-  return { postings: listedPostings(moments, direction), fits };
+  return { postings: listedPostings(moments, direction), fits: matches };
 }
 
 /** The different terms that begin so, jumping from one to the next; null: they are too many to be read side by side. */
-async function termsBehind(store: Store, begun: readonly string[]): Promise<string[] | null> {
+async function termsBehind(store: Store, started: readonly string[]): Promise<string[] | null> {
   const terms: string[] = [];
-  for (const beginning of begun) {
+  for (const beginning of started) {
     const keys = store.keys({ gte: `term!${beginning}`, lt: `term!${beginning}\uffff` });
     try {
       for (let key = await keys.next(); key !== undefined; key = await keys.next()) {
@@ -258,6 +258,6 @@ async function byId({ store, direction }: Reading, word: string): Promise<Filter
   }
   if (found.length === 0) return null;
   if (found.length > IDS_MAX) return { postings: null, fits: (_, spoolId) => spoolId.startsWith(word) };
-  const moments = found.map(([one, value]) => momentOf(JSON.parse(value) as MailParts, one));
+  const moments = found.map(([item, value]) => momentOf(JSON.parse(value) as MailParts, item));
   return { postings: listedPostings(moments, direction), fits: () => true };
 }

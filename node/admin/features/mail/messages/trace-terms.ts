@@ -1,6 +1,6 @@
 /** By what a mail can be found: terms of a field and a value, in lower case. Pure. */
 
-import { traceOf } from './build-trace.ts';
+import { buildTrace } from './build-trace.ts';
 import { stateOf } from './trace-model.ts';
 import type { MailParts } from './trace-records.ts';
 
@@ -39,7 +39,7 @@ export function termsOf(parts: MailParts): Set<string> {
     ...(decided?.recipients.flatMap((r) => [r.recipient, ...r.copies.map(({ deliverTo }) => deliverTo)]) ??
       []),
   ]);
-  const terms = new Set([termOf('state', stateOf(traceOf('', parts).decision))]);
+  const terms = new Set([termOf('state', stateOf(buildTrace('', parts).decision))]);
   const add = (field: TermField, value: string | null | undefined): void => {
     if (value) terms.add(termOf(field, value));
   };

@@ -8,59 +8,62 @@
 
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import { meantBy } from '#node/admin/server/api/short-id.ts';
+import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
-import { isHeldAct, NOT_HELD, NOT_QUEUED, type OwnWaiting, type WaitingPart } from './local-queue.ts';
+import { isHeldAction, type LocalQueue, type LocalQueueList, NOT_HELD, NOT_QUEUED } from './local-queue.ts';
 import type { NamedList } from './pagination.ts';
-import { fittingRows, joinedHolds } from './quarantined-messages.ts';
-import { type WaitingAnswer, type WaitingQuestion, waitingAnswerSchema } from './queue-protocol.ts';
-import type { ActEnd, Gaps, HeldList, QueuedList, QueuePort } from './queue-types.ts';
-import { joinedQueues } from './queued-messages.ts';
+import { filterHeldRows, mergeHeldLists } from './quarantined-messages.ts';
+import { type QueueRequest, type QueueResponse, queueResponseSchema } from './queue-protocol.ts';
+import type { ActEnd, Gaps, HeldList, QueuedList, QueueService } from './queue-types.ts';
+import { mergeQueueLists } from './queued-messages.ts';
 
 const EARLIER_ROWS_MAX = 500;
-const ACTS_AT_ONCE = 25; // Each waits for its outcome, about half a second.
+const ACTION_CONCURRENCY = 25; // Each waits for its outcome, about half a second.
 
 /** null: no answer. */
-export type AskWaiting = (node: string, question: string, withinMs: number) => Promise<string | null>;
+export type QueryQueue = (node: string, query: string, withinMs: number) => Promise<string | null>;
 
-type ListQuestion = Extract<WaitingQuestion, { ask: 'held' | 'queued' }>;
+type ListQuestion = Extract<QueueRequest, { ask: 'held' | 'queued' }>;
 
-interface Told {
+interface GatewayList {
   readonly name: string;
-  readonly answer: WaitingAnswer | null;
+  readonly answer: QueueResponse | null;
   /** False: its oldest mails, whatever page was asked for. */
   readonly isPage: boolean;
 }
 
 /** `node` null: here. */
-interface Place extends WaitingPart {
+interface Place extends LocalQueueList {
   readonly node: string | null;
   readonly gateway: string;
 }
 
-export function allWaiting(
-  own: OwnWaiting,
+export function clusterQueue(
+  own: LocalQueue,
   gateways: OtherGateways,
-  askWaiting: AskWaiting,
-): Omit<QueuePort, 'digest' | 'setDigest'> {
-  async function askAll(question: WaitingQuestion, withinMs = PEER_QUERY_TIMEOUT_MS) {
-    const told = await gateways.ask((node) => askWaiting(node, JSON.stringify(question), withinMs));
-    return told.map(({ node, name, answer }) => ({ node, name, answer: readAnswer(answer) }));
+  askWaiting: QueryQueue,
+): Omit<QueueService, 'digest' | 'setDigest'> {
+  async function askAll(query: QueueRequest, withinMs = PEER_QUERY_TIMEOUT_MS) {
+    const responses = await gateways.ask((node) => askWaiting(node, JSON.stringify(query), withinMs));
+    return responses.map(({ node, name, answer }) => ({ node, name, answer: readAnswer(answer) }));
   }
 
   /** A gateway of an earlier version knows neither orders nor pages, and refuses them: it is asked for all that it gives. */
-  async function askLists({ ask, question }: ListQuestion, usualOrder: string): Promise<Told[]> {
-    const { order = usualOrder, after, ...filters } = question;
-    const askFor = (node: string, wish: object): Promise<string | null> =>
-      askWaiting(node, JSON.stringify({ ask, question: { ...filters, ...wish } }), PEER_QUERY_TIMEOUT_MS);
+  async function askLists(
+    { ask, question: query }: ListQuestion,
+    usualOrder: string,
+  ): Promise<GatewayList[]> {
+    const { order = usualOrder, after, ...filters } = query;
+    const askFor = (node: string, request: object): Promise<string | null> =>
+      askWaiting(node, JSON.stringify({ ask, question: { ...filters, ...request } }), PEER_QUERY_TIMEOUT_MS);
     const askedTwice = new Set<string>();
-    const told = await gateways.ask(async (node) => {
+    const responses = await gateways.ask(async (node) => {
       const page = await askFor(node, { order, after });
       if (page === null) askedTwice.add(node);
       return page ?? askFor(node, { limit: EARLIER_ROWS_MAX });
     });
-    return told.map(({ node, name, answer }) => ({
+    return responses.map(({ node, name, answer }) => ({
       name,
       answer: readAnswer(answer),
       isPage: !askedTwice.has(node),
@@ -69,12 +72,12 @@ export function allWaiting(
 
   function gathered<List extends HeldList | QueuedList>(
     here: List,
-    told: readonly Told[],
-    listIn: (answer: WaitingAnswer) => List | null,
+    responses: readonly GatewayList[],
+    listIn: (answer: QueueResponse) => List | null,
   ): Gaps & { lists: NamedList<List>[] } {
     const lists = [{ name: gateways.isAlone ? '' : gateways.self().name, list: here }];
     const [silent, partial]: [string[], string[]] = [[], []];
-    for (const { name, answer, isPage } of told) {
+    for (const { name, answer, isPage } of responses) {
       const list = answer && listIn(answer);
       if (list === null) silent.push(name);
       else lists.push({ name, list: isPage ? list : { ...list, next: null } });
@@ -83,24 +86,24 @@ export function allWaiting(
     return { lists, silent, partial };
   }
 
-  async function placeOf(where: 'queued' | 'held', typed: string): Promise<Place> {
-    const here = own.candidates(where, typed).map((part): Place => ({ ...part, node: null, gateway: '' }));
+  async function placeOf(where: 'queued' | 'held', input: string): Promise<Place> {
+    const here = own.candidates(where, input).map((part): Place => ({ ...part, node: null, gateway: '' }));
     const none = where === 'held' ? NOT_HELD : NOT_QUEUED;
-    if (gateways.isAlone || here.some(({ id }) => id === typed)) return meantBy(typed, here, none);
-    const told = await askAll({ ask: 'candidates', where, typed });
-    const there = told.flatMap(({ node, name, answer }) =>
+    if (gateways.isAlone || here.some(({ id }) => id === input)) return resolveShortId(input, here, none);
+    const responses = await askAll({ ask: 'candidates', where, typed: input });
+    const there = responses.flatMap(({ node, name, answer }) =>
       answer && 'candidates' in answer
         ? answer.candidates.map((part): Place => ({ ...part, node, gateway: name }))
         : [],
     );
-    const silent = told.filter(({ answer }) => answer === null).map(({ name }) => name);
+    const silent = responses.filter(({ answer }) => answer === null).map(({ name }) => name);
     const missing = silent.length > 0 ? ` No answer from: ${silent.join(', ')}.` : '';
-    return meantBy(typed, [...here, ...there], none + missing);
+    return resolveShortId(input, [...here, ...there], none + missing);
   }
 
   /** There, by its whole id. */
-  async function askPlace({ node, gateway }: Place, question: WaitingQuestion): Promise<WaitingAnswer> {
-    const answer = readAnswer(await askWaiting(node ?? '', JSON.stringify(question), PEER_ACTION_TIMEOUT_MS));
+  async function askPlace({ node, gateway }: Place, query: QueueRequest): Promise<QueueResponse> {
+    const answer = readAnswer(await askWaiting(node ?? '', JSON.stringify(query), PEER_ACTION_TIMEOUT_MS));
     if (answer === null)
       throw new AdminRefusal(
         'unavailable',
@@ -110,8 +113,8 @@ export function allWaiting(
     return answer;
   }
 
-  const act: QueuePort['act'] = async (request, by) => {
-    const place = await placeOf(isHeldAct(request.act) ? 'held' : 'queued', request.id);
+  const act: QueueService['act'] = async (request, by) => {
+    const place = await placeOf(isHeldAction(request.act) ? 'held' : 'queued', request.id);
     const whole = { ...request, id: place.id };
     if (place.node === null) return own.act(whole, by);
     const answer = await askPlace(place, { ask: 'act', request: whole, by });
@@ -121,22 +124,22 @@ export function allWaiting(
   return {
     list: () => own.list(),
     explainRoute: async (address) => own.explainRoute(address),
-    async queuedEverywhere({ isHereOnly, ...question }) {
-      const told = isHereOnly ? [] : await askLists({ ask: 'queued', question }, 'queuedAtMs');
-      const { lists, ...gaps } = gathered(await own.queued(question), told, (answer) =>
+    async queuedEverywhere({ isHereOnly, ...query }) {
+      const responses = isHereOnly ? [] : await askLists({ ask: 'queued', question: query }, 'queuedAtMs');
+      const { lists, ...gaps } = gathered(await own.queued(query), responses, (answer) =>
         'queued' in answer ? answer.queued : null,
       );
-      return { ...joinedQueues(lists, question), ...gaps };
+      return { ...mergeQueueLists(lists, query), ...gaps };
     },
     async actOnDomain(request, by) {
       await own.recordForDomain(request, by);
-      const [here, told] = await Promise.all([
+      const [here, responses] = await Promise.all([
         own.obeyForDomain(request, by),
         askAll({ ask: 'domain-act', request, by }, PEER_ACTION_TIMEOUT_MS),
       ]);
       const results = [{ name: gateways.self().name, messages: here }];
       const silent: string[] = [];
-      for (const { name, answer } of told) {
+      for (const { name, answer } of responses) {
         if (answer && 'done' in answer) results.push({ name, messages: answer.messages ?? null });
         else silent.push(name);
       }
@@ -144,15 +147,15 @@ export function allWaiting(
       return { messages: sumOf(results.flatMap(({ messages }) => messages ?? [])), unconfirmed, silent };
     },
     held: async () => own.held(),
-    async heldEverywhere({ isHereOnly, ...question }) {
-      const told = isHereOnly ? [] : await askLists({ ask: 'held', question }, 'heldAtMs');
-      const { lists, ...gaps } = gathered(fittingRows(own.held(), question), told, (answer) =>
+    async heldEverywhere({ isHereOnly, ...query }) {
+      const responses = isHereOnly ? [] : await askLists({ ask: 'held', question: query }, 'heldAtMs');
+      const { lists, ...gaps } = gathered(filterHeldRows(own.held(), query), responses, (answer) =>
         'held' in answer ? answer.held : null,
       );
-      return { ...joinedHolds(lists, question), ...gaps };
+      return { ...mergeHeldLists(lists, query), ...gaps };
     },
-    async outline(typed) {
-      const place = await placeOf('held', typed);
+    async outline(input) {
+      const place = await placeOf('held', input);
       if (place.node === null) return own.outline(place.id);
       const answer = await askPlace(place, { ask: 'outline', holdId: place.id });
       if (!('outline' in answer)) throw new Error('an answer to another question');
@@ -162,8 +165,8 @@ export function allWaiting(
     async actOnMany({ ids, ...request }, by) {
       const actOn = (id: string): Promise<ActEnd> => {
         // Two parts of one mail are recorded in the same stream: each is a request of its own.
-        const one: Actor = { ...by, requestId: `${by.requestId}|${id}` };
-        return act({ ...request, id }, one).then(
+        const item: Actor = { ...by, requestId: `${by.requestId}|${id}` };
+        return act({ ...request, id }, item).then(
           (outcome) => ({ id, problem: null, ...(outcome && { outcome }) }),
           // Also a fault: whoever asked has to learn what was done to the others.
           (error: Error) => ({ id, problem: error.message }),
@@ -171,16 +174,17 @@ export function allWaiting(
       };
       const ends: ActEnd[] = [];
       const open = [...new Set(ids)];
-      while (open.length > 0) ends.push(...(await Promise.all(open.splice(0, ACTS_AT_ONCE).map(actOn))));
+      while (open.length > 0)
+        ends.push(...(await Promise.all(open.splice(0, ACTION_CONCURRENCY).map(actOn))));
       return ends;
     },
   };
 }
 
 /** null: none, or one of another version. */
-function readAnswer(text: string | null): WaitingAnswer | null {
+function readAnswer(text: string | null): QueueResponse | null {
   try {
-    return text === null ? null : waitingAnswerSchema.parse(JSON.parse(text));
+    return text === null ? null : queueResponseSchema.parse(JSON.parse(text));
   } catch {
     return null;
   }

@@ -4,11 +4,11 @@
  */
 import { domainQueueStream, type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import type { HeldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
-import { fitting, meantBy } from '#node/admin/server/api/short-id.ts';
+import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { fitting, resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { HeldLooks } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { explainRoute, type RouteExplained } from '#node/mail/routing/explain-route.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
@@ -24,20 +24,20 @@ import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { heldRow, heldRows, undeliverableRows } from './quarantined-messages.ts';
 import {
-  type ActRequest,
-  type DomainActRequest,
-  HELD_ACTS,
+  type ActionRequest,
+  type DomainActionRequest,
+  HELD_ACTIONS,
   type HeldAct,
   type HeldRow,
-  type QueuedAct,
+  type QueuedAction,
   type QueuedList,
-  type QueuedQuestion,
+  type QueuedQuery,
   type QueuedRow,
   type ReleaseOutcome,
 } from './queue-types.ts';
 import {
   ANY_QUEUED,
-  type ListedMail,
+  type ListedMessage,
   queuedList,
   queueRow,
   unreadRow,
@@ -46,35 +46,35 @@ import {
 } from './queued-messages.ts';
 import { releaseOutcome } from './release-outcome.ts';
 import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
-import { type SpooledMail, spooledMails } from './spooled-messages.ts';
+import { type SpooledMessage, spooledMessages } from './spooled-messages.ts';
 
 export const NOT_QUEUED = 'This mail is not in the queue any more.';
 export const NOT_HELD = 'This mail is not held, or not any more.';
 
-export interface WaitingPart {
+export interface LocalQueueList {
   readonly id: string;
   readonly recipients: readonly string[];
 }
 
 /** What waits on this gateway. `act` and `outline` want whole ids, or some that fit one mail here. */
-export interface OwnWaiting {
+export interface LocalQueue {
   list(): Promise<QueuedRow[]>;
-  queued(question: QueuedQuestion): Promise<QueuedList>;
+  queued(query: QueuedQuery): Promise<QueuedList>;
   explainRoute(address: string): RouteExplained;
   /** Only on the gateway where the command was given. */
-  recordForDomain(request: DomainActRequest, by: Actor): Promise<void>;
+  recordForDomain(request: DomainActionRequest, by: Actor): Promise<void>;
   /** Null: the command is on disk, but `send` has not reported its result. */
-  obeyForDomain(request: DomainActRequest, by: Actor): Promise<CommandResult | null>;
+  obeyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null>;
   held(): HeldRow[];
   /** Those that a typed id may mean; a whole id means itself alone. */
-  candidates(where: 'queued' | 'held', typed: string): WaitingPart[];
+  candidates(where: 'queued' | 'held', input: string): LocalQueueList[];
   outline(holdId: string): Promise<MailOutline>;
-  act(request: ActRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
+  act(request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
 }
 
-interface QueuedPart extends WaitingPart {
+interface QueuedPart extends LocalQueueList {
   readonly sender: string | null;
-  readonly spooled?: SpooledMail;
+  readonly spooled?: SpooledMessage;
 }
 
 type Outcome = CommandOutcome | 'pending';
@@ -131,25 +131,25 @@ const NOT_DONE: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, string]>
   unread: ['unavailable', 'The recipients of the message are not known yet.'],
 };
 
-export const isHeldAct = (act: ActRequest['act']): act is HeldAct =>
-  (HELD_ACTS as readonly string[]).includes(act);
+export const isHeldAction = (act: ActionRequest['act']): act is HeldAct =>
+  (HELD_ACTIONS as readonly string[]).includes(act);
 
-const partOf = (mail: ListedMail): QueuedPart => ({
+const partOf = (mail: ListedMessage): QueuedPart => ({
   id: mail.queueId,
   sender: mail.sender,
   recipients: waitingIn(mail),
 });
 
-export function ownWaiting(
-  parts: PortParts & {
+export function localQueue(
+  deps: ServiceDeps & {
     readonly journal: Pick<Journal, 'write'>;
     readonly looks: HeldLooks;
-    readonly traces: HeldTraces;
+    readonly traces: LocalTraces;
   },
-): OwnWaiting {
-  const { layout, log } = parts;
-  const spoolPorts = { ...parts, protect: parts.looks };
-  const spool = spooledMails(spoolPorts);
+): LocalQueue {
+  const { layout, log } = deps;
+  const spoolPorts = { ...deps, protect: deps.looks };
+  const spool = spooledMessages(spoolPorts);
 
   /** The spool is read first, so that a message that moves on meanwhile is not missed. */
   function queued(): QueuedPart[] {
@@ -163,8 +163,8 @@ export function ownWaiting(
   }
 
   /** One by its whole id is found without reading all of them. */
-  function heldParts(typed: string): (HeldRow & { id: string; isInQueue?: true })[] {
-    const whole = heldRow(layout, typed);
+  function heldParts(input: string): (HeldRow & { id: string; isInQueue?: true })[] {
+    const whole = heldRow(layout, input);
     if (whole) return [{ ...whole, id: whole.holdId }];
     return [
       ...heldRows(layout).map((row) => ({ ...row, id: row.holdId })),
@@ -174,8 +174,8 @@ export function ownWaiting(
 
   /** What destroys a message is refused while it could not be recorded. */
   async function needWritableLog(): Promise<void> {
-    const { writable, reason } = await parts.ledger.status().catch((error: Error) => {
-      throw unavailable(error);
+    const { writable, reason } = await deps.ledger.status().catch((error: Error) => {
+      throw toRefusal(error);
     });
     if (!writable) throw new AdminRefusal('not-writable', `No changes can be made now: ${reason}`);
   }
@@ -203,7 +203,7 @@ export function ownWaiting(
     const acted = { part: id, sender, recipients, at: by.atMs };
     const act = type === 'HeldMailReleased' ? { type, pastRule, ...acted } : { type, ...acted };
     const command = { type: 'RecordAct', act } as const;
-    await perform(parts, mailActsDecider, mailStream(spoolIdIn(id) ?? id), command, by);
+    await perform(deps, mailActsDecider, mailStream(spoolIdIn(id) ?? id), command, by);
   }
 
   /** What does no harm is done also while the log takes no changes: the mail must go on. The trace shows it all the same. */
@@ -226,11 +226,15 @@ export function ownWaiting(
     }
   }
 
-  async function actOnQueued(act: QueuedAct, { id: typed, text }: ActRequest, by: Actor): Promise<undefined> {
+  async function actOnQueued(
+    act: QueuedAction,
+    { id: input, text }: ActionRequest,
+    by: Actor,
+  ): Promise<undefined> {
     await untilDescribed(layout);
-    const meant = meantBy(typed, queued(), NOT_QUEUED);
-    const spooled = meant.spooled && (await spool.described(meant.spooled));
-    const part = spooled ? partOf(spooled) : meant;
+    const resolved = resolveShortId(input, queued(), NOT_QUEUED);
+    const spooled = resolved.spooled && (await spool.described(resolved.spooled));
+    const part = spooled ? partOf(spooled) : resolved;
     if (act === 'giveBack' && part.sender === null && part.recipients.length > 0)
       throw new AdminRefusal(...NOT_DONE['no-sender']);
     const isFinal = act === 'remove' || act === 'giveBack';
@@ -252,7 +256,7 @@ export function ownWaiting(
       throw new AdminRefusal(...NOT_DONE[outcome]);
   }
 
-  async function obeyForDomain(request: DomainActRequest, by: Actor): Promise<CommandResult | null> {
+  async function obeyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null> {
     const { act, domain, text } = request;
     // The spool comes first: what leaves it meanwhile is then in the queue.
     const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, by);
@@ -265,14 +269,14 @@ export function ownWaiting(
     return result && sumOf([spooled, result]);
   }
 
-  async function recordForDomain({ act, domain }: DomainActRequest, by: Actor): Promise<void> {
+  async function recordForDomain({ act, domain }: DomainActionRequest, by: Actor): Promise<void> {
     const spooled = await spool.list();
     await untilDescribed(layout);
     const mails = queuedList(layout, { ...ANY_QUEUED, domain }, spooled).total;
     const acted = { type: 'DomainQueueActed', act, domain, mails, at: by.atMs } as const;
     const record = (): Promise<unknown> =>
       perform(
-        parts,
+        deps,
         mailActsDecider,
         domainQueueStream(domain.toLowerCase()),
         { type: 'RecordAct', act: acted },
@@ -284,10 +288,10 @@ export function ownWaiting(
 
   async function actOnHeld(
     act: HeldAct,
-    { id, text = '' }: ActRequest,
+    { id, text = '' }: ActionRequest,
     by: Actor,
   ): Promise<ReleaseOutcome | undefined> {
-    const part = meantBy(id, heldParts(id), NOT_HELD);
+    const part = resolveShortId(id, heldParts(id), NOT_HELD);
     if (part.isInQueue) {
       if (act === 'pastRule') throw new AdminRefusal('not-allowed', NO_RULE);
       await actOnQueued(AS_QUEUED[act], { act, id: part.id, text }, by);
@@ -329,13 +333,13 @@ export function ownWaiting(
     const { holdId, spoolId, recipients } = part;
     const { actor, reason, atMs } = by;
     const record = { event: 'acted', act: ACTED[act], atMs, spoolId, holdId, recipients, by: actor, reason };
-    parts.journal.write(record satisfies Omit<HeldActRecord, 'event'> & { event: string });
-    return act === 'drop' ? undefined : releaseOutcome(parts, part, askedAtMs);
+    deps.journal.write(record satisfies Omit<HeldActRecord, 'event'> & { event: string });
+    return act === 'drop' ? undefined : releaseOutcome(deps, part, askedAtMs);
   }
 
   /** `protect` does it within a second. */
-  function ask({ holdId }: HeldRow, wish: ReleaseWish): void {
-    if (!askRelease(layout, holdId, wish)) throw new AdminRefusal('unknown', NOT_HELD);
+  function ask({ holdId }: HeldRow, request: ReleaseWish): void {
+    if (!askRelease(layout, holdId, request)) throw new AdminRefusal('unknown', NOT_HELD);
   }
 
   return {
@@ -348,32 +352,32 @@ export function ownWaiting(
         ...undescribed.map((queueId) => unreadRow(queueId, Date.now())),
       ];
     },
-    async queued(question) {
+    async queued(query) {
       const spooled = await spool.list();
       await untilDescribed(layout);
-      return queuedList(layout, question, spooled);
+      return queuedList(layout, query, spooled);
     },
-    explainRoute: (address) => explainRoute(parts.settings, address),
+    explainRoute: (address) => explainRoute(deps.settings, address),
     recordForDomain,
     obeyForDomain,
     held: () => [...heldRows(layout), ...undeliverableRows(layout)].sort((a, b) => a.heldAtMs - b.heldAtMs),
-    candidates(where, typed) {
-      const all: WaitingPart[] = where === 'held' ? heldParts(typed) : queued();
-      return fitting(typed, all).map(({ id, recipients }) => ({ id, recipients }));
+    candidates(where, input) {
+      const all: LocalQueueList[] = where === 'held' ? heldParts(input) : queued();
+      return fitting(input, all).map(({ id, recipients }) => ({ id, recipients }));
     },
-    async outline(typed) {
-      const { holdId, isInQueue } = meantBy(typed, heldParts(typed), NOT_HELD);
+    async outline(input) {
+      const { holdId, isInQueue } = resolveShortId(input, heldParts(input), NOT_HELD);
       if (isInQueue)
         throw new AdminRefusal(
           'not-allowed',
           'This message has already been processed, so its structure cannot be shown.',
         );
-      return parts.looks.outline(holdId).catch((error: Error) => {
+      return deps.looks.outline(holdId).catch((error: Error) => {
         throw error instanceof IpcError ? lookRefusal(error) : error;
       });
     },
     act: (request, by) =>
-      isHeldAct(request.act) ? actOnHeld(request.act, request, by) : actOnQueued(request.act, request, by),
+      isHeldAction(request.act) ? actOnHeld(request.act, request, by) : actOnQueued(request.act, request, by),
   };
 }
 
@@ -381,5 +385,5 @@ function lookRefusal(error: IpcError): Error {
   if (error.code === 'unknown') return new AdminRefusal('unknown', NOT_HELD);
   if (error.code === 'unreadable')
     return new AdminRefusal('malformed', `The structure of this mail cannot be read: ${error.message}`);
-  return unavailable(error);
+  return toRefusal(error);
 }

@@ -2,33 +2,35 @@
  * Pages of waiting mails. Each row has a place, a text that sorts the same way on every gateway, and a page begins behind the
  * place at which the one before ended. So no mail is left out when others leave meanwhile, and a gateway never sends more than a page.
  */
-import type { HeldRow, PageWish, QueuedRow, WaitingPage } from './queue-types.ts';
+import type { CursorRequest, HeldRow, QueuedRow, WaitingPage } from './queue-types.ts';
 
 const TEXT_CHARS = 200; // Texts that differ later are sorted by time.
 const TIME_DIGITS = 14;
-export const PLACE_CHARS_MAX = 500; // Text, time and the longest id.
+export const CURSOR_CHARS_MAX = 500; // Text, time and the longest id.
 
 /** `field`: of the row, as an order names it. */
-export type PlaceOf<Row> = (row: Row, field: string) => string;
+export type CursorOf<Row> = (row: Row, field: string) => string;
 
 function place(text: string | undefined, atMs: number, id: string): string {
   const first = text === undefined ? '' : text.toLowerCase().slice(0, TEXT_CHARS).toWellFormed();
   return `${first} ${String(Math.floor(atMs)).padStart(TIME_DIGITS, '0')} ${id}`;
 }
 
-export const queuedPlace: PlaceOf<QueuedRow> = (
+export const queuedCursor: CursorOf<QueuedRow> = (
   { sender, waiting, lastAnswer, queuedAtMs, queueId },
   field,
 ) => place({ sender, recipients: waiting[0], lastAnswer }[field], queuedAtMs, queueId);
 
-export const heldPlace: PlaceOf<HeldRow> = ({ sender, recipients, rule, reason, heldAtMs, holdId }, field) =>
-  place({ sender, recipients: recipients[0], reason: rule ?? reason }[field], heldAtMs, holdId);
+export const heldCursor: CursorOf<HeldRow> = (
+  { sender, recipients, rule, reason, heldAtMs, holdId },
+  field,
+) => place({ sender, recipients: recipients[0], reason: rule ?? reason }[field], heldAtMs, holdId);
 
 /** `hasMore`: behind these rows there are others, which were not given. */
-export function waitingPage<Row>(
+export function pageAfterCursor<Row>(
   all: readonly Row[],
-  placeOf: PlaceOf<NoInfer<Row>>,
-  { order = '', after, limit }: PageWish,
+  placeOf: CursorOf<NoInfer<Row>>,
+  { order = '', after, limit }: CursorRequest,
   hasMore = false,
 ): WaitingPage<Row> {
   const sign = order.startsWith('-') ? -1 : 1;
@@ -50,15 +52,15 @@ export interface NamedList<List> {
 }
 
 /** The same page of several gateways as one. */
-export function joinedPages<Row>(
+export function mergePages<Row>(
   lists: readonly NamedList<WaitingPage<Row>>[],
-  placeOf: PlaceOf<Row>,
-  wish: PageWish,
+  placeOf: CursorOf<Row>,
+  request: CursorRequest,
 ): WaitingPage<Row & { readonly gateway: string }> {
-  return waitingPage(
+  return pageAfterCursor(
     lists.flatMap(({ name, list }) => list.rows.map((row) => ({ ...row, gateway: name }))),
     placeOf,
-    wish,
+    request,
     lists.some(({ list }) => list.next !== null),
   );
 }

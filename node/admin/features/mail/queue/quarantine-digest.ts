@@ -14,34 +14,33 @@ import {
 } from '#domain/mail/held-digest.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { sendEndingMail } from '#node/mail/protect/notices/internal-notice.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { heldQuestionSchema } from './queue-protocol.ts';
-import type { HeldEverywhere, QueuePort } from './queue-types.ts';
+import { heldQuerySchema } from './queue-protocol.ts';
+import type { HeldEverywhere, QueueService } from './queue-types.ts';
 
 const LISTED_MAX = 500;
 const SHOWN_MAX = 20; // For each reason; the page has all.
 
-export type DigestPort = Pick<QueuePort, 'digest' | 'setDigest'>;
+export type DigestService = Pick<QueueService, 'digest' | 'setDigest'>;
 
-export function digestPort(parts: PortParts): DigestPort {
+export function digestService(deps: ServiceDeps): DigestService {
   return {
-    digest: async () => (await stateOf(parts)).settings,
+    digest: async () => (await stateOf(deps)).settings,
     async setDigest(settings, by) {
-      const strangers =
-        settings?.to.filter((address) => parts.models.people.domainOf(address) === null) ?? [];
+      const strangers = settings?.to.filter((address) => deps.models.people.domainOf(address) === null) ?? [];
       // It names senders and recipients, and goes to the own mail server in clear.
       if (strangers.length > 0)
         throw new AdminRefusal('not-allowed', `Not in one of your mail domains: ${strangers.join(', ')}.`);
       const setAt = wallTime(by.atMs, settings?.zone ?? 'UTC');
       const command = { type: 'SetHeldDigest' as const, settings, setAt, at: by.atMs };
-      await perform(parts, heldDigestDecider, HELD_DIGEST_STREAM, command, by);
+      await perform(deps, heldDigestDecider, HELD_DIGEST_STREAM, command, by);
     },
   };
 }
 
-const stateOf = async ({ ledger }: Pick<PortParts, 'ledger'>) =>
+const stateOf = async ({ ledger }: Pick<ServiceDeps, 'ledger'>) =>
   foldStream(heldDigestDecider, await ledger.readStream(HELD_DIGEST_STREAM));
 
 /** Refuses a zone that nobody knows. */
@@ -57,45 +56,45 @@ function wallTime(atMs: number, zone: string): WallTime {
   return { day, time };
 }
 
-export interface DigestParts extends PortParts {
-  readonly queue: Pick<QueuePort, 'heldEverywhere'>;
+export interface DigestDeps extends ServiceDeps {
+  readonly queue: Pick<QueueService, 'heldEverywhere'>;
   readonly nowMs: () => number;
 }
 
 /** Sends the mail of the day when it is time. */
-export function digestLook(parts: DigestParts): () => Promise<void> {
-  const { layout, ledger, nowMs } = parts;
+export function digestJob(deps: DigestDeps): () => Promise<void> {
+  const { layout, ledger, nowMs } = deps;
   let emptyDay = '';
   return async () => {
     // At the first start `send` is still making the key of the queue.
     if (!existsSync(layout.queuePublicKey) || !(await ledger.status()).writable) return;
-    const state = await stateOf(parts);
+    const state = await stateOf(deps);
     if (state.settings === null) return;
     const now = wallTime(nowMs(), state.settings.zone);
     if (now.day === emptyDay || !isDigestDue(state, now)) return;
-    const held = await parts.queue.heldEverywhere(heldQuestionSchema.parse({ limit: LISTED_MAX }));
-    if (held.total > 0) await tell(parts, state.settings, now.day, held);
+    const held = await deps.queue.heldEverywhere(heldQuerySchema.parse({ limit: LISTED_MAX }));
+    if (held.total > 0) await tell(deps, state.settings, now.day, held);
     // Who does not answer now may hold some: it is asked again.
     else if (held.silent.length === 0) emptyDay = now.day;
   };
 }
 
 async function tell(
-  parts: DigestParts,
+  deps: DigestDeps,
   settings: DigestSettings,
   day: string,
   held: HeldEverywhere,
 ): Promise<void> {
-  const { node } = parts.settings;
-  const atMs = parts.nowMs();
+  const { node } = deps.settings;
+  const atMs = deps.nowMs();
   const command = { type: 'TellHeld' as const, day, mails: held.total, at: atMs };
   const meta = { requestId: `held|${node}|${atMs}`, actor: `node/${node}`, reason: 'daily', atMs };
-  const done = await execute(parts.ledger, heldDigestDecider, HELD_DIGEST_STREAM, command, meta);
+  const done = await execute(deps.ledger, heldDigestDecider, HELD_DIGEST_STREAM, command, meta);
   if (done.kind === 'refused' || done.events.length === 0) return; // Another gateway tells it.
   for (const to of settings.to) {
-    const language = parts.models.people.domainOf(to)?.settings.language ?? 'en';
+    const language = deps.models.people.domainOf(to)?.settings.language ?? 'en';
     const subject = noticeTexts(language)('quarantineDigest.subject', { count: held.total });
-    await sendEndingMail(parts, { to, subject, lines: digestLines(held, language, settings.zone) });
+    await sendEndingMail(deps, { to, subject, lines: digestLines(held, language, settings.zone) });
   }
 }
 

@@ -10,8 +10,8 @@ import { QUEUE_FILE_SUFFIX } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
 import { heldMail, heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';
-import { heldPlace, joinedPages, type NamedList, waitingPage } from './pagination.ts';
-import type { HeldList, HeldQuestion, HeldRow, PageWish } from './queue-types.ts';
+import { heldCursor, mergePages, type NamedList, pageAfterCursor } from './pagination.ts';
+import type { CursorRequest, HeldList, HeldQuery, HeldRow } from './queue-types.ts';
 import { waitingIn } from './queued-messages.ts';
 
 type Known = ReturnType<typeof heldMails>[number];
@@ -73,10 +73,10 @@ function rowOf({ holdId, spoolId, held }: Known): HeldRow {
   };
 }
 
-export function fittingRows(all: readonly HeldRow[], question: HeldQuestion): HeldList {
-  const { search, kind, rule, sender, recipient, beforeMs, organisation } = question;
+export function filterHeldRows(all: readonly HeldRow[], query: HeldQuery): HeldList {
+  const { search, kind, rule, sender, recipient, beforeMs, organisation } = query;
   const rows = organisation === undefined ? all : all.filter((row) => row.organisation === organisation);
-  const fitting = rows.filter(
+  const matching = rows.filter(
     (row) =>
       (kind === null || row.kind === kind) &&
       (beforeMs === null || row.heldAtMs <= beforeMs) &&
@@ -89,24 +89,24 @@ export function fittingRows(all: readonly HeldRow[], question: HeldQuestion): He
           matches(word, row.holdId, row.sender, ...row.recipients, row.rule ?? '', row.reason),
         ),
   );
-  const kinds = HELD_KINDS.flatMap((one) => {
-    const same = rows.filter((row) => row.kind === one);
-    return same.length === 0 ? [] : [{ kind: one, mails: same.length, oldestMs: same[0]?.heldAtMs ?? 0 }];
+  const kinds = HELD_KINDS.flatMap((item) => {
+    const same = rows.filter((row) => row.kind === item);
+    return same.length === 0 ? [] : [{ kind: item, mails: same.length, oldestMs: same[0]?.heldAtMs ?? 0 }];
   });
-  return { ...waitingPage(fitting, heldPlace, question), total: fitting.length, kinds };
+  return { ...pageAfterCursor(matching, heldCursor, query), total: matching.length, kinds };
 }
 
 /** The lists of several gateways as one. */
-export function joinedHolds(
+export function mergeHeldLists(
   lists: readonly NamedList<HeldList>[],
-  wish: PageWish,
+  request: CursorRequest,
 ): HeldList<HeldRow & { readonly gateway: string }> {
   const kinds = Map.groupBy(
     lists.flatMap(({ list }) => list.kinds),
     ({ kind }) => kind,
   );
   return {
-    ...joinedPages(lists, heldPlace, wish),
+    ...mergePages(lists, heldCursor, request),
     total: lists.reduce((sum, { list }) => sum + list.total, 0),
     kinds: [...kinds].map(([kind, same]) => ({
       kind,

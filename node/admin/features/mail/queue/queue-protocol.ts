@@ -10,12 +10,12 @@ import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { orderInput, PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
 import type { CommandResult } from '#node/storage/queue/queue-command.ts';
-import { PLACE_CHARS_MAX } from './pagination.ts';
+import { CURSOR_CHARS_MAX } from './pagination.ts';
 import {
-  DOMAIN_ACTS,
-  HELD_ACTS,
+  DOMAIN_ACTIONS,
+  HELD_ACTIONS,
   type HeldList,
-  QUEUED_ACTS,
+  QUEUED_ACTIONS,
   type QueuedList,
   type ReleaseOutcome,
 } from './queue-types.ts';
@@ -28,11 +28,11 @@ const text = z.string().max(TEXT_CHARS_MAX);
 
 const page = {
   /** `next` of the page before. */
-  after: z.string().max(PLACE_CHARS_MAX).nullish(),
+  after: z.string().max(CURSOR_CHARS_MAX).nullish(),
   limit: z.number().int().min(1).max(PAGE_ROWS_MAX).default(100),
 };
 
-export const heldQuestionSchema = z.strictObject({
+export const heldQuerySchema = z.strictObject({
   search: text.default(''),
   kind: z.enum(HELD_KINDS).nullable().default(null),
   rule: text.default(''),
@@ -47,7 +47,7 @@ export const heldQuestionSchema = z.strictObject({
   isHereOnly: z.boolean().optional(),
 });
 
-export const queuedQuestionSchema = z.strictObject({
+export const queuedQuerySchema = z.strictObject({
   search: text.default(''),
   domain: text.default(''),
   sender: text.default(''),
@@ -58,7 +58,7 @@ export const queuedQuestionSchema = z.strictObject({
 });
 
 const domainActSchema = z.strictObject({
-  act: z.enum(DOMAIN_ACTS),
+  act: z.enum(DOMAIN_ACTIONS),
   domain: z.string().min(1).max(255),
   text: text.optional(),
 });
@@ -70,9 +70,9 @@ const by = z.strictObject({
   atMs: z.number(),
 });
 
-export const waitingQuestionSchema = z.discriminatedUnion('ask', [
-  z.strictObject({ ask: z.literal('held'), question: heldQuestionSchema }),
-  z.strictObject({ ask: z.literal('queued'), question: queuedQuestionSchema }),
+export const queueRequestSchema = z.discriminatedUnion('ask', [
+  z.strictObject({ ask: z.literal('held'), question: heldQuerySchema }),
+  z.strictObject({ ask: z.literal('queued'), question: queuedQuerySchema }),
   z.strictObject({ ask: z.literal('domain-act'), request: domainActSchema, by }),
   /** Which mails there a typed id may mean. */
   z.strictObject({ ask: z.literal('candidates'), where: z.enum(['queued', 'held']), typed: waitingId }),
@@ -80,19 +80,19 @@ export const waitingQuestionSchema = z.discriminatedUnion('ask', [
   z.strictObject({
     ask: z.literal('act'),
     request: z.strictObject({
-      act: z.enum([...HELD_ACTS, ...QUEUED_ACTS]),
+      act: z.enum([...HELD_ACTIONS, ...QUEUED_ACTIONS]),
       id: waitingId,
       text: text.optional(),
     }),
     by,
   }),
 ]);
-export type WaitingQuestion = z.infer<typeof waitingQuestionSchema>;
+export type QueueRequest = z.infer<typeof queueRequestSchema>;
 
 const candidate = z.object({ id: waitingId, recipients: z.array(z.string()).readonly() });
 
 /** By the question; written by another gateway of this cluster, whose rows are shown as they are. */
-export const waitingAnswerSchema = z.union([
+export const queueResponseSchema = z.union([
   z.object({ refused: z.custom<RefusalCode>((word) => typeof word === 'string'), message: z.string() }),
   z.object({
     held: z.custom<HeldList>((list) => Array.isArray((list as HeldList | null)?.rows)),
@@ -101,11 +101,11 @@ export const waitingAnswerSchema = z.union([
     queued: z.custom<QueuedList>((list) => Array.isArray((list as QueuedList | null)?.domains)),
   }),
   z.object({ candidates: z.array(candidate) }),
-  z.object({ outline: z.custom<MailOutline>((one) => Array.isArray((one as MailOutline | null)?.parts)) }),
+  z.object({ outline: z.custom<MailOutline>((item) => Array.isArray((item as MailOutline | null)?.parts)) }),
   z.object({
     done: z.literal(true),
     outcome: z.custom<ReleaseOutcome>().optional(),
     messages: z.custom<CommandResult>().nullish(),
   }),
 ]);
-export type WaitingAnswer = z.infer<typeof waitingAnswerSchema>;
+export type QueueResponse = z.infer<typeof queueResponseSchema>;

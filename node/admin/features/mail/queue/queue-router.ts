@@ -12,12 +12,12 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import { heldQuestionSchema, queuedQuestionSchema, waitingId } from './queue-protocol.ts';
-import { DOMAIN_ACTS, HELD_ACTS, type QueuedAct, type QueuePort } from './queue-types.ts';
+import { heldQuerySchema, queuedQuerySchema, waitingId } from './queue-protocol.ts';
+import { DOMAIN_ACTIONS, HELD_ACTIONS, type QueuedAction, type QueueService } from './queue-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly queue: QueuePort;
+  interface AdminServices {
+    readonly queue: QueueService;
   }
 }
 
@@ -41,58 +41,58 @@ const digestSettings = z.strictObject({
 });
 
 const domainCommand = z.strictObject({
-  act: z.enum(DOMAIN_ACTS),
+  act: z.enum(DOMAIN_ACTIONS),
   domain: queueDomain,
   reason,
   text: line(TEXT_CHARS_MAX).default(''),
 });
 
-const actOnQueued = (act: QueuedAct) =>
+const actOnQueued = (act: QueuedAction) =>
   change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ queueId: waitingId, reason }))
     .mutation(async ({ ctx, input }) => {
-      await ctx.ports.queue.act({ act, id: input.queueId }, actorOf(ctx, input.reason));
+      await ctx.services.queue.act({ act, id: input.queueId }, actorOf(ctx, input.reason));
     });
 
-export const queueProcedures = router({
+export const queueRouter = router({
   list: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.queue.list(),
+    ctx.services.queue.list(),
   ),
   retry: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ queueId: waitingId, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
-      await ctx.ports.queue.act({ act: 'retry', id: input.queueId }, actorOf(ctx, input.reason));
+      await ctx.services.queue.act({ act: 'retry', id: input.queueId }, actorOf(ctx, input.reason));
     }),
   queuedEverywhere: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' })
-    .input(queuedQuestionSchema)
-    .query(({ ctx, input }) => ctx.ports.queue.queuedEverywhere(input)),
+    .input(queuedQuerySchema)
+    .query(({ ctx, input }) => ctx.services.queue.queuedEverywhere(input)),
   explainRoute: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ address: mailAddress }))
-    .query(({ ctx, input }) => ctx.ports.queue.explainRoute(input.address)),
+    .query(({ ctx, input }) => ctx.services.queue.explainRoute(input.address)),
   giveBack: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ queueId: waitingId, reason, text: line(TEXT_CHARS_MAX).default('') }))
     .mutation(async ({ ctx, input: { queueId, reason: why, text } }) => {
-      await ctx.ports.queue.act({ act: 'giveBack', id: queueId, text }, actorOf(ctx, why));
+      await ctx.services.queue.act({ act: 'giveBack', id: queueId, text }, actorOf(ctx, why));
     }),
   /** Runs a command for a domain on all gateways, and returns what it did. */
   applyToDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
-    .mutation(forwardTo((ports) => ports.queue.actOnDomain)),
+    .mutation(forwardTo((services) => services.queue.actOnDomain)),
   /** The same as `applyToDomain`, but returns only the names of the gateways that did not respond. */
   actOnDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
     .mutation(async ({ ctx, input: { reason: why, ...request } }) => {
-      const { silent } = await ctx.ports.queue.actOnDomain(request, actorOf(ctx, why));
+      const { silent } = await ctx.services.queue.actOnDomain(request, actorOf(ctx, why));
       return silent;
     }),
   stop: actOnQueued('stop'),
   remove: actOnQueued('remove'),
   held: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.queue.held(),
+    ctx.services.queue.held(),
   ),
   heldEverywhere: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' })
-    .input(heldQuestionSchema)
-    .query(({ ctx, input }) => ctx.ports.queue.heldEverywhere(input)),
+    .input(heldQuerySchema)
+    .query(({ ctx, input }) => ctx.services.queue.heldEverywhere(input)),
   outline: read({
     access: 'queue',
     scope: 'organisation',
@@ -100,7 +100,7 @@ export const queueProcedures = router({
     discloses: dataExport('holdId'), // The subject and attachment names of a quarantined message.
   })
     .input(z.strictObject({ holdId: waitingId }))
-    .query(({ ctx, input }) => ctx.ports.queue.outline(input.holdId)),
+    .query(({ ctx, input }) => ctx.services.queue.outline(input.holdId)),
   release: change({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
     .input(
       z
@@ -108,19 +108,19 @@ export const queueProcedures = router({
         .refine((input) => !input.pastRule || input.reason !== '', { path: ['reason'], message: 'say why' }),
     )
     .mutation(async ({ ctx, input: { holdId, pastRule, reason: why } }) => {
-      await ctx.ports.queue.act({ act: pastRule ? 'pastRule' : 'release', id: holdId }, actorOf(ctx, why));
+      await ctx.services.queue.act({ act: pastRule ? 'pastRule' : 'release', id: holdId }, actorOf(ctx, why));
     }),
   drop: change({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ holdId: waitingId, reason }))
     .mutation(async ({ ctx, input }) => {
-      await ctx.ports.queue.act({ act: 'drop', id: input.holdId }, actorOf(ctx, input.reason));
+      await ctx.services.queue.act({ act: 'drop', id: input.holdId }, actorOf(ctx, input.reason));
     }),
   digest: read({ access: 'queue', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.queue.digest(),
+    ctx.services.queue.digest(),
   ),
   setDigest: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: digestSettings.nullable(), reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.ports.queue.setDigest(input.settings, actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.queue.setDigest(input.settings, actorOf(ctx, input.reason))),
   /** Any act on held mails, several at once; answers how each ended. */
   actOnHeld: change({
     access: 'queue',
@@ -131,7 +131,7 @@ export const queueProcedures = router({
     .input(
       z
         .strictObject({
-          act: z.enum(HELD_ACTS),
+          act: z.enum(HELD_ACTIONS),
           holdIds: z.array(waitingId).min(1).max(MANY_MAX),
           reason: optionalReason,
           text: line(TEXT_CHARS_MAX).default(''),
@@ -142,6 +142,6 @@ export const queueProcedures = router({
         ),
     )
     .mutation(({ ctx, input: { act, holdIds, reason: why, text } }) =>
-      ctx.ports.queue.actOnMany({ act, ids: holdIds, text }, actorOf(ctx, why)),
+      ctx.services.queue.actOnMany({ act, ids: holdIds, text }, actorOf(ctx, why)),
     ),
 });

@@ -27,7 +27,7 @@ export interface QueuedRow extends QueueRow {
 }
 
 /** Which part of a list. */
-export interface PageWish {
+export interface CursorRequest {
   /** A field of the row, with `-` before it for downwards; absent: oldest first. */
   readonly order?: string | undefined;
   /** `next` of the page before, in the same order; absent or null: the first page. */
@@ -50,7 +50,7 @@ export interface Gaps {
 }
 
 /** All that are given have to fit; texts anywhere, without case; empty and null: any. */
-export interface QueuedQuestion extends PageWish {
+export interface QueuedQuery extends CursorRequest {
   /** Words, each in the id, an address or the last answer. */
   readonly search: string;
   /** `example.org`, or `.example.org` with all below it: somebody there waits for the mail. */
@@ -102,7 +102,7 @@ export interface HeldRow {
 }
 
 /** All that are given have to fit; texts anywhere, without case; empty and null: any. */
-export interface HeldQuestion extends PageWish {
+export interface HeldQuery extends CursorRequest {
   /** Words, each in the id, an address, the rule or the reason. */
   readonly search: string;
   readonly kind: HeldKind | null;
@@ -131,25 +131,25 @@ export interface HeldEverywhere extends HeldList<HeldRow & { readonly gateway: s
  * `release`: decided anew. `pastRule`: without the rule that held it. `sendBack`: its sender gets a report. `drop`: for good,
  * nobody is told.
  */
-export const HELD_ACTS = ['release', 'pastRule', 'sendBack', 'drop'] as const;
-export type HeldAct = (typeof HELD_ACTS)[number];
+export const HELD_ACTIONS = ['release', 'pastRule', 'sendBack', 'drop'] as const;
+export type HeldAct = (typeof HELD_ACTIONS)[number];
 /** `giveBack`: its sender gets a report now. */
-export const QUEUED_ACTS = ['retry', 'stop', 'remove', 'giveBack'] as const;
-export type QueuedAct = (typeof QUEUED_ACTS)[number];
+export const QUEUED_ACTIONS = ['retry', 'stop', 'remove', 'giveBack'] as const;
+export type QueuedAction = (typeof QUEUED_ACTIONS)[number];
 
-export interface ActRequest {
-  readonly act: HeldAct | QueuedAct;
+export interface ActionRequest {
+  readonly act: HeldAct | QueuedAction;
   /** Of the held part, or of the copy in the queue. */
   readonly id: string;
   /** `sendBack`, `giveBack`: what the sender reads; empty: the gateway's own words. */
   readonly text?: string;
 }
 
-export const DOMAIN_ACTS = ['retry', 'stop', 'resume', 'remove', 'giveBack'] as const;
+export const DOMAIN_ACTIONS = ['retry', 'stop', 'resume', 'remove', 'giveBack'] as const;
 
 /** For everything that waits for somebody in a domain, on all gateways. Who is elsewhere is not concerned. */
-export interface DomainActRequest {
-  readonly act: (typeof DOMAIN_ACTS)[number];
+export interface DomainActionRequest {
+  readonly act: (typeof DOMAIN_ACTIONS)[number];
   /** `example.org`, or `.example.org` with all below it. */
   readonly domain: string;
   /** `giveBack`: what the senders read; empty: the last answer. */
@@ -188,23 +188,23 @@ export interface ActEnd {
  * An id may be shortened to its beginning, or be the one of the mail; refused when several fit. Mails on other gateways are
  * acted on there; lists without `Everywhere` are of this one.
  */
-export interface QueuePort {
+export interface QueueService {
   list(): Promise<readonly QueuedRow[]>;
-  queuedEverywhere(question: QueuedQuestion): Promise<QueuedEverywhere>;
+  queuedEverywhere(query: QueuedQuery): Promise<QueuedEverywhere>;
   /** By the settings of this gateway. */
   explainRoute(address: string): Promise<RouteExplained>;
-  actOnDomain(request: DomainActRequest, by: Actor): Promise<DomainActResult>;
+  actOnDomain(request: DomainActionRequest, by: Actor): Promise<DomainActResult>;
   held(): Promise<readonly HeldRow[]>;
-  heldEverywhere(question: HeldQuestion): Promise<HeldEverywhere>;
+  heldEverywhere(query: HeldQuery): Promise<HeldEverywhere>;
   outline(holdId: string): Promise<MailOutline>;
   /** Resolves when the change is on disk. A command for a queued message is rejected, with the reason, unless it took effect. */
-  act(request: ActRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
+  act(request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
   /** The daily mail about held mails; null: there is none. */
   digest(): Promise<DigestSettings | null>;
   setDigest(settings: DigestSettings | null, by: Actor): Promise<void>;
   /** What is refused does not stop the others. */
   actOnMany(
-    request: Omit<ActRequest, 'id'> & { readonly ids: readonly string[] },
+    request: Omit<ActionRequest, 'id'> & { readonly ids: readonly string[] },
     by: Actor,
   ): Promise<ActEnd[]>;
 }

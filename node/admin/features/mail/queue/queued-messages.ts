@@ -5,12 +5,12 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { joinedPages, type NamedList, queuedPlace, waitingPage } from './pagination.ts';
+import { mergePages, type NamedList, pageAfterCursor, queuedCursor } from './pagination.ts';
 import type {
+  CursorRequest,
   DomainQueue,
-  PageWish,
   QueuedList,
-  QueuedQuestion,
+  QueuedQuery,
   QueuedRow,
   QueueRow,
 } from './queue-types.ts';
@@ -18,10 +18,10 @@ import type {
 const DOMAINS_MAX = 1_000; // Those with most mails; a search finds the others.
 const EARLIER_DOMAINS_MAX = 200; // A gateway of an earlier version names no more, and does not say so.
 
-export const ANY_QUEUED: QueuedQuestion = { search: '', domain: '', sender: '', state: null, limit: 1 };
+export const ANY_QUEUED: QueuedQuery = { search: '', domain: '', sender: '', state: null, limit: 1 };
 
 /** What a row is made of: an entry of the outgoing queue, or a message in the spool. */
-export type ListedMail = Pick<QueueRow, 'isUnprocessed'> &
+export type ListedMessage = Pick<QueueRow, 'isUnprocessed'> &
   Pick<
     QueuedState,
     | 'queueId'
@@ -37,12 +37,12 @@ export type ListedMail = Pick<QueueRow, 'isUnprocessed'> &
 
 /** Oldest first. */
 export const withSpooled = (
-  queued: readonly ListedMail[],
-  spooled: readonly ListedMail[],
-): readonly ListedMail[] =>
+  queued: readonly ListedMessage[],
+  spooled: readonly ListedMessage[],
+): readonly ListedMessage[] =>
   spooled.length === 0 ? queued : [...queued, ...spooled].sort((a, b) => a.queuedAtMs - b.queuedAtMs);
 
-export const queueRow = (state: ListedMail): QueuedRow => ({
+export const queueRow = (state: ListedMessage): QueuedRow => ({
   queueId: state.queueId,
   spoolId: state.spoolId,
   sender: state.sender ?? '',
@@ -68,8 +68,8 @@ export const unreadRow = (queueId: string, nowMs: number): QueuedRow => ({
   lastAnswer: 'not read by the send process yet',
 });
 
-export const waitingIn = (state: ListedMail): string[] =>
-  state.recipients.flatMap((one) => (one.state === 'waiting' ? [one.address] : []));
+export const waitingIn = (state: ListedMessage): string[] =>
+  state.recipients.flatMap((item) => (item.state === 'waiting' ? [item.address] : []));
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
@@ -87,11 +87,11 @@ export function isAddressIn(written: string): (address: string) => boolean {
 
 export function queuedList(
   layout: Layout,
-  question: QueuedQuestion,
-  spooled: readonly ListedMail[] = [],
+  query: QueuedQuery,
+  spooled: readonly ListedMessage[] = [],
 ): QueuedList {
   const { described, undescribed } = listQueue(layout);
-  const { search, domain, sender, state: wanted } = question;
+  const { search, domain, sender, state: wanted } = query;
   const isMeant = domain === '' ? () => true : inDomain(domain);
   const words = search.split(/\s+/).filter(Boolean);
   const domains = new Map<string, { -readonly [K in keyof DomainQueue]: DomainQueue[K] }>();
@@ -99,17 +99,17 @@ export function queuedList(
   for (const state of withSpooled(described, spooled)) {
     if (wanted !== null && state.held !== (wanted === 'stopped')) continue;
     const waiting = waitingIn(state);
-    const meant = new Set(waiting.map(domainOf).filter(isMeant));
-    if (domain !== '' && meant.size === 0) continue;
+    const resolved = new Set(waiting.map(domainOf).filter(isMeant));
+    if (domain !== '' && resolved.size === 0) continue;
     if (!matches(sender, state.sender ?? '')) continue;
     const { queueId, lastAnswer } = state;
     if (!words.every((word) => matches(word, queueId, state.sender ?? '', lastAnswer, ...waiting))) continue;
     rows.push(queueRow(state));
-    for (const one of meant) {
-      const known = domains.get(one);
+    for (const item of resolved) {
+      const known = domains.get(item);
       if (known === undefined) {
         const { queuedAtMs: oldestMs, held } = state; // The oldest come first.
-        domains.set(one, { domain: one, mails: 1, stopped: Number(held), oldestMs, lastAnswer });
+        domains.set(item, { domain: item, mails: 1, stopped: Number(held), oldestMs, lastAnswer });
         continue;
       }
       known.mails += 1;
@@ -118,7 +118,7 @@ export function queuedList(
     }
   }
   return {
-    ...waitingPage(rows, queuedPlace, question),
+    ...pageAfterCursor(rows, queuedCursor, query),
     total: rows.length,
     ...mostFirst([...domains.values()]),
     fresh: undescribed.length,
@@ -133,7 +133,10 @@ const mostFirst = (domains: DomainQueue[]): Pick<QueuedList, 'domains' | 'hasMor
 type Named = QueuedRow & { readonly gateway: string };
 
 /** The lists of several gateways as one. */
-export function joinedQueues(lists: readonly NamedList<QueuedList>[], wish: PageWish): QueuedList<Named> {
+export function mergeQueueLists(
+  lists: readonly NamedList<QueuedList>[],
+  request: CursorRequest,
+): QueuedList<Named> {
   const sum = (of: (list: QueuedList) => number): number =>
     lists.reduce((all, { list }) => all + of(list), 0);
   const same = Map.groupBy(
@@ -142,7 +145,7 @@ export function joinedQueues(lists: readonly NamedList<QueuedList>[], wish: Page
   );
   const { domains, hasMoreDomains } = mostFirst([...same.values()].map((all) => all.reduce(joined)));
   return {
-    ...joinedPages(lists, queuedPlace, wish),
+    ...mergePages(lists, queuedCursor, request),
     total: sum((list) => list.total),
     domains,
     hasMoreDomains:

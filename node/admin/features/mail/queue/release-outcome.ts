@@ -1,6 +1,6 @@
 /** Waits until a quarantined message has been processed again, and finds out where it went. */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { HeldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { causeOf } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { isBeingReleased } from '#node/storage/spool/hold-folder.ts';
@@ -21,7 +21,7 @@ type Part = Pick<HeldRow, 'holdId' | 'spoolId' | 'recipients'>;
 
 interface OutcomePorts {
   readonly layout: Layout;
-  readonly traces: Pick<HeldTraces, 'answer'>;
+  readonly traces: Pick<LocalTraces, 'answer'>;
 }
 
 export async function releaseOutcome(
@@ -67,7 +67,7 @@ async function decided(
     return some ? quarantined(some) : null;
   }
   for (const [traced, end] of ENDS) {
-    const result = results?.find((one) => one.end === traced);
+    const result = results?.find((item) => item.end === traced);
     if (result) return { end, rule: result.rule, why: end === 'queued' ? '' : causeOf(result) };
   }
   return null;

@@ -3,7 +3,7 @@
  * a bounce goes through it. Every change is on disk before its outcome is returned.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { HeldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
@@ -11,10 +11,10 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';
 import { askRelease, dropHeld, holdIdOf, isBeingReleased } from '#node/storage/spool/hold-folder.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import type { DomainActRequest } from './queue-types.ts';
+import type { DomainActionRequest } from './queue-types.ts';
 import { isAddressIn, waitingIn } from './queued-messages.ts';
 import { releaseOutcome } from './release-outcome.ts';
-import type { SpooledMail } from './spooled-messages.ts';
+import type { SpooledMessage } from './spooled-messages.ts';
 
 const WORKER_WAIT_MS = 4000; // For an attempt that is running.
 const RESPONSE_MS = 8000; // Below the time that another gateway waits for this one.
@@ -24,18 +24,18 @@ const BATCH_SIZE = 50;
 export interface SpooledCommandPorts {
   readonly layout: Layout;
   readonly protect: Pick<SpoolCalls, 'retry' | 'withdraw'>;
-  readonly traces: Pick<HeldTraces, 'answer'>;
+  readonly traces: Pick<LocalTraces, 'answer'>;
   readonly journal: Pick<Journal, 'write'>;
 }
 
-type Command = Omit<DomainActRequest, 'domain'>;
+type Command = Omit<DomainActionRequest, 'domain'>;
 
 const called = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
   Promise.race([call.catch(() => 'failed' as const), wait(RESPONSE_MS, 'failed' as const, { ref: false })]);
 
 export async function applyToSpooled(
   ports: SpooledCommandPorts,
-  mail: SpooledMail,
+  mail: SpooledMessage,
   { act, text = '' }: Command,
   by: Actor,
 ): Promise<CommandOutcome> {
@@ -85,26 +85,26 @@ export async function applyToSpooled(
 /** An unprocessed message cannot be split, so it is deleted or bounced only if all its recipients are in the domain. */
 export async function applyToSpooledDomain(
   ports: SpooledCommandPorts,
-  mails: readonly SpooledMail[],
-  { domain, ...command }: DomainActRequest,
+  mails: readonly SpooledMessage[],
+  { domain, ...command }: DomainActionRequest,
   by: Actor,
 ): Promise<CommandResult> {
   const { act } = command;
   const isMeant = isAddressIn(domain);
   const isFinal = act === 'remove' || act === 'giveBack';
   const deadlineMs = performance.now() + DOMAIN_MS;
-  const applyTo = async (mail: SpooledMail): Promise<CommandOutcome> => {
+  const applyTo = async (mail: SpooledMessage): Promise<CommandOutcome> => {
     if (mail.recipients.length === 0) return 'unread';
     if (isFinal && !waitingIn(mail).every(isMeant)) return 'mixed';
     return performance.now() < deadlineMs ? applyToSpooled(ports, mail, command, by) : 'busy';
   };
-  const meant = mails.filter((mail) => {
+  const resolved = mails.filter((mail) => {
     const isSkipped = (act === 'retry' && mail.held) || (act === 'resume' && !mail.held);
     return !isSkipped && (mail.recipients.length === 0 || waitingIn(mail).some(isMeant));
   });
   const result: CommandResult = {};
-  for (let at = 0; at < meant.length; at += BATCH_SIZE)
-    for (const outcome of await Promise.all(meant.slice(at, at + BATCH_SIZE).map(applyTo)))
+  for (let at = 0; at < resolved.length; at += BATCH_SIZE)
+    for (const outcome of await Promise.all(resolved.slice(at, at + BATCH_SIZE).map(applyTo)))
       result[outcome] = (result[outcome] ?? 0) + 1;
   return result;
 }

@@ -6,12 +6,12 @@
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
-import type { HeldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { heldMails, STOPPED } from '#node/storage/spool/hold-folder.ts';
 import { spooledAtMs, spooledFileOf, spoolIdOfFile, unprocessedIdOf } from '#node/storage/spool/spool-id.ts';
-import type { ListedMail } from './queued-messages.ts';
+import type { ListedMessage } from './queued-messages.ts';
 
 const RESPONSE_MS = 700; // The steps of a listing together stay below the time that another gateway waits for this one.
 const JUST_ARRIVED_MS = 5000;
@@ -19,25 +19,25 @@ const POLL_MS = 50;
 const BATCH_SIZE = 100;
 const UNKNOWN: SpooledEnvelope = { sender: '?', recipients: [], mayBounce: true };
 
-export interface SpooledMail extends ListedMail {
+export interface SpooledMessage extends ListedMessage {
   readonly mayBounce: boolean;
   /** Of a stopped message. */
   readonly holdId?: string;
 }
 
-export interface SpooledMails {
+export interface SpooledMessages {
   /** Without waiting: envelopes that have not been read yet are empty. */
-  known(): SpooledMail[];
+  known(): SpooledMessage[];
   /** Of a large backlog, each call reads the envelopes of some more messages, oldest first. */
-  list(): Promise<SpooledMail[]>;
+  list(): Promise<SpooledMessage[]>;
   /** With its envelope, if that can be read. */
-  described(mail: SpooledMail): Promise<SpooledMail>;
+  described(mail: SpooledMessage): Promise<SpooledMessage>;
 }
 
 interface SpoolPorts {
   readonly layout: Layout;
   readonly protect: Pick<SpoolCalls, 'waits' | 'envelopes'>;
-  readonly traces: Pick<HeldTraces, 'answer'>;
+  readonly traces: Pick<LocalTraces, 'answer'>;
 }
 
 interface Cached {
@@ -50,7 +50,7 @@ interface Cached {
 const orNull = <T>(call: Promise<T>): Promise<T | null> =>
   Promise.race([call.catch(() => null), wait(RESPONSE_MS, null, { ref: false })]);
 
-export function spooledMails({ layout, protect, traces }: SpoolPorts): SpooledMails {
+export function spooledMessages({ layout, protect, traces }: SpoolPorts): SpooledMessages {
   const cache = new Map<string, Cached>();
   const stampOf = (id: string): number | undefined =>
     statSync(spooledFileOf(layout, id), { throwIfNoEntry: false })?.mtimeMs;
@@ -66,13 +66,13 @@ export function spooledMails({ layout, protect, traces }: SpoolPorts): SpooledMa
     const { sources } = await traces.answer({ ask: 'parts', spoolIds: ids });
     const holds = Map.groupBy(heldMails(layout), ({ spoolId }) => spoolId);
     for (const { of, mails } of sources)
-      for (const { spoolId, parts } of mails) {
-        const decided = of === null ? parts.decided : null;
-        const { sender } = parts.received ?? decided ?? {};
+      for (const { spoolId, parts: deps } of mails) {
+        const decided = of === null ? deps.decided : null;
+        const { sender } = deps.received ?? decided ?? {};
         if (sender === undefined || envelopes.has(spoolId)) continue;
         const quarantined = new Set(holds.get(spoolId)?.flatMap(({ held }) => held?.recipients ?? []));
         const open = decided?.recipients.flatMap(({ end, recipient }) => (end === 'hold' ? [recipient] : []));
-        const recipients = (open ?? parts.received?.recipients ?? []).filter((to) => !quarantined.has(to));
+        const recipients = (open ?? deps.received?.recipients ?? []).filter((to) => !quarantined.has(to));
         envelopes.set(spoolId, { sender, recipients, mayBounce: sender !== null });
       }
     return envelopes;
@@ -88,9 +88,9 @@ export function spooledMails({ layout, protect, traces }: SpoolPorts): SpooledMa
     }
   }
 
-  function entries(ids: readonly string[], reasonOf: (id: string) => string): SpooledMail[] {
+  function entries(ids: readonly string[], reasonOf: (id: string) => string): SpooledMessage[] {
     const taken = new Set(ids);
-    const stopped = heldMails(layout).flatMap(({ holdId, spoolId, held }): SpooledMail[] => {
+    const stopped = heldMails(layout).flatMap(({ holdId, spoolId, held }): SpooledMessage[] => {
       if (held?.reason !== STOPPED) return [];
       const queueId = taken.has(spoolId) ? holdId : unprocessedIdOf(spoolId);
       taken.add(spoolId);
@@ -149,7 +149,7 @@ function entry(
   spoolId: string,
   { sender, recipients, mayBounce }: SpooledEnvelope,
   why: string,
-): SpooledMail {
+): SpooledMessage {
   return {
     queueId: unprocessedIdOf(spoolId),
     spoolId,

@@ -25,15 +25,15 @@ const BY_LEVEL = {
   verified: 'proven',
 } as const satisfies Record<TlsLevel, WaySafety>;
 
-export type WayParts = Pick<ProcessContext, 'settings' | 'layout' | 'log'> & { readonly fetch: FetchPort };
+export type RouteDeps = Pick<ProcessContext, 'settings' | 'layout' | 'log'> & { readonly fetch: FetchPort };
 
-export async function checkWay(domain: string, parts: WayParts): Promise<WayCheck> {
-  const { settings, fetch } = parts;
+export async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
+  const { settings, fetch } = deps;
   const spec = routesBy(settings.send.routes)(`postmaster@${domain}`, false);
   if (spec.way.kind === 'host') return routed(domain, spec, spec.way.host);
   const dns = dnsBy(fetch);
   const target = spec.way.domain;
-  const policy = settings.send.mtaSts ? await policyOf(target, dns, parts) : null;
+  const policy = settings.send.mtaSts ? await policyOf(target, dns, deps) : null;
   const reports = await dns(`_smtp._tls.${target}`, 'TXT').then(textsIn, () => []);
   const validates = secureDnsOf(settings) !== null;
   const about = {
@@ -53,7 +53,7 @@ export async function checkWay(domain: string, parts: WayParts): Promise<WayChec
   const hosts = await Promise.all(
     names.map(async (host) => {
       const demand = await demandAt(host, nextHop, rules).catch((error: Error) => error);
-      return wayTo(host, demand, spec.tls);
+      return authorizationUrl(host, demand, spec.tls);
     }),
   );
   const open = hosts.filter(({ safety }) => safety !== 'closed');
@@ -94,7 +94,7 @@ function hostsIn(records: readonly unknown[], domain: string): string[] {
 async function policyOf(
   domain: string,
   dns: SecureDns,
-  { fetch, layout, log }: WayParts,
+  { fetch, layout, log }: RouteDeps,
 ): Promise<StsPolicy | null> {
   const kept = keptPolicies(join(layout.queueState, 'mta-sts.json'), Date.now, log).valid(domain);
   const id = await dns(`_mta-sts.${domain}`, 'TXT').then(
@@ -118,7 +118,7 @@ async function publishedPolicy(
     : null;
 }
 
-function wayTo(host: string, demand: TlsDemand | Error | null, route: TlsLevel): HostWay {
+function authorizationUrl(host: string, demand: TlsDemand | Error | null, route: TlsLevel): HostWay {
   if (demand === null || demand instanceof Error) {
     const problem = demand?.message ?? "the domain's MTA-STS policy does not name it";
     return { host, safety: 'closed', by: '', tlsa: [], problem };
@@ -136,6 +136,6 @@ function wayTo(host: string, demand: TlsDemand | Error | null, route: TlsLevel):
 
 const worst = (all: readonly WaySafety[]): WaySafety =>
   all.reduce<WaySafety>(
-    (one, other) => (SAFETIES.indexOf(other) > SAFETIES.indexOf(one) ? other : one),
+    (item, other) => (SAFETIES.indexOf(other) > SAFETIES.indexOf(item) ? other : item),
     all[0] ?? 'closed',
   );

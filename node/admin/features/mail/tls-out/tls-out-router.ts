@@ -1,27 +1,27 @@
 /** Procedures about TLS on the way to other domains. */
 import { z } from 'zod';
 import { line, read, router } from '#node/admin/server/api/trpc.ts';
-import type { TlsOutPort } from './tls-out-types.ts';
+import type { TlsOutService } from './tls-out-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly tlsOut: TlsOutPort;
+  interface AdminServices {
+    readonly tlsOut: TlsOutService;
   }
 }
 
 const REPORTED_DAYS_MAX = 366;
 const DAYS_MAX = 30; // As long as results are kept.
 
-export const tlsOutProcedures = router({
+export const tlsOutRouter = router({
   check: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ domain: line(320).min(3) }))
-    .query(({ ctx, input }) => ctx.ports.tlsOut.check(input)),
+    .query(({ ctx, input }) => ctx.services.tlsOut.check(input)),
 
   statistics: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ days: z.number().int().min(1).max(DAYS_MAX) }))
-    .query(({ ctx, input }) => ctx.ports.tlsOut.statistics(input)),
+    .query(({ ctx, input }) => ctx.services.tlsOut.statistics(input)),
 
   reported: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ days: z.number().int().min(1).max(REPORTED_DAYS_MAX) }))
-    .query(({ ctx, input }) => ctx.ports.tlsOut.reported(input)),
+    .query(({ ctx, input }) => ctx.services.tlsOut.reported(input)),
 });

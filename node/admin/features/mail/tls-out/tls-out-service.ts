@@ -9,24 +9,24 @@ import {
   readTlsResults,
   type TlsFaultRow,
 } from '#node/storage/queue/tls-results.ts';
-import { checkWay, type WayParts } from './check-route.ts';
-import type { TlsOutPort, WayResults } from './tls-out-types.ts';
+import { checkRoute, type RouteDeps } from './check-route.ts';
+import type { TlsOutService, WayResults } from './tls-out-types.ts';
 
 const DOMAINS_SHOWN = 5_000; // The partners of a large company; half a megabyte.
 const FAULTS_SHOWN = 10;
 const REPORTERS_SHOWN = 20;
 const DOMAIN = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
-export function tlsOutPort(parts: WayParts): TlsOutPort {
+export function tlsOutService(deps: RouteDeps): TlsOutService {
   return {
     async check({ domain: written }) {
       // Whoever pastes an address means its domain.
       const domain = domainToASCII(written.slice(written.lastIndexOf('@') + 1).trim()).toLowerCase();
       if (!DOMAIN.test(domain)) throw new AdminRefusal('malformed', 'This is not a domain name.');
-      return checkWay(domain, parts);
+      return checkRoute(domain, deps);
     },
     async reported({ days }) {
-      const reports = keptTlsReports(parts.layout, Date.now() - days * DAY_MS);
+      const reports = keptTlsReports(deps.layout, Date.now() - days * DAY_MS);
       const ways = Map.groupBy(
         reports.flatMap((report) => report.policies.map((policy) => ({ report, policy }))),
         ({ policy }) => policy.domain,
@@ -42,10 +42,10 @@ export function tlsOutPort(parts: WayParts): TlsOutPort {
       return all.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded).slice(0, DOMAINS_SHOWN);
     },
     async statistics({ days: wanted }) {
-      const days = daysWithResults(parts.layout).slice(-wanted);
+      const days = daysWithResults(deps.layout).slice(-wanted);
       const found = new Map<string, PolicyResults[]>();
       for (const day of days) {
-        for (const [domain, results] of Object.entries(readTlsResults(parts.layout, day)))
+        for (const [domain, results] of Object.entries(readTlsResults(deps.layout, day)))
           found.set(domain, [...(found.get(domain) ?? []), ...results]);
       }
       const all = [...found].map(([domain, results]) => summed(domain, results));
@@ -56,7 +56,7 @@ export function tlsOutPort(parts: WayParts): TlsOutPort {
         failed: sum(all, 'failed'),
         domains: all.slice(0, DOMAINS_SHOWN),
         isCut: all.length > DOMAINS_SHOWN,
-        reports: parts.settings.send.tlsReports !== undefined,
+        reports: deps.settings.send.tlsReports !== undefined,
       };
     },
   };
@@ -72,7 +72,7 @@ type Counted = Pick<PolicyResults, 'succeeded' | 'failed'> & {
 
 function summed(domain: string, results: readonly Counted[]): WayResults {
   const faults = new Map<string, { type: string; host: string; code: string; sessions: number }>();
-  for (const { type, host, code, sessions } of results.flatMap((one) => one.faults)) {
+  for (const { type, host, code, sessions } of results.flatMap((item) => item.faults)) {
     const key = `${type} ${host} ${code}`;
     faults.set(key, { type, host, code, sessions: sessions + (faults.get(key)?.sessions ?? 0) });
   }

@@ -68,7 +68,7 @@ export interface ReportedWay extends Omit<WayResults, 'policies'> {
   readonly isUnproven: boolean;
 }
 
-export interface TlsOutPort {
+export interface TlsOutService {
   /** Asks DNS and the domain's web server; sends no mail, connects to no mail server. */
   check(request: { domain: string }): Promise<WayCheck>;
   /** Of this gateway. */

@@ -6,7 +6,7 @@
  */
 import { createHash, createHmac } from 'node:crypto';
 import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
@@ -18,7 +18,7 @@ const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 }; // The answ
 const BASE64_SECRET = 'whsec_';
 const SYSLOG_SEVERITIES = { red: 2, amber: 4, calm: 5 } as const; // Critical, warning, notice.
 
-export interface CourierParts extends MailParts, Pick<PortParts, 'keys'> {
+export interface CourierParts extends MailParts, Pick<ServiceDeps, 'keys'> {
   readonly fetch: Pick<FetchPort, 'post'>;
 }
 
@@ -36,7 +36,7 @@ export interface AlarmCouriers {
   carry(channel: AlarmChannel, messages: readonly AlarmMessage[]): Promise<void>;
 }
 
-export async function openWebhook({ keys }: Pick<PortParts, 'keys'>, token: string): Promise<Webhook> {
+export async function openWebhook({ keys }: Pick<ServiceDeps, 'keys'>, token: string): Promise<Webhook> {
   const octets = await keys.openToken({ purpose: 'server-password', token });
   return JSON.parse(Buffer.from(octets).toString('utf8')) as Webhook;
 }

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { type EndingMail, sendEndingMail } from '#node/mail/protect/notices/internal-notice.ts';
@@ -20,7 +20,7 @@ interface Answer {
   readonly isQueued: boolean;
 }
 
-export interface MailParts extends Pick<PortParts, 'settings' | 'layout' | 'models'> {
+export interface MailParts extends Pick<ServiceDeps, 'settings' | 'layout' | 'models'> {
   readonly gateways: Pick<OtherGateways, 'ask'>;
   readonly others: Pick<OthersClient, 'waiting'>;
   readonly nowMs: () => number;

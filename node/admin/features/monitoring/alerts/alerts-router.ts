@@ -1,11 +1,11 @@
 /** Procedures about the channels of alarms and the history of alarms; `status.overview` has those of the moment. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { AlarmsPort } from './alerts-types.ts';
+import type { AlertsService } from './alerts-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly alarms: AlarmsPort;
+  interface AdminServices {
+    readonly alarms: AlertsService;
   }
 }
 
@@ -14,9 +14,9 @@ const FILE_BASE64_MAX = 500_000; // Some certificates.
 
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'up to 40 lower-case letters, digits and hyphens');
 
-export const alarmsProcedures = router({
+export const alertsRouter = router({
   channels: read({ access: 'system', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.alarms.channels(),
+    ctx.services.alarms.channels(),
   ),
 
   setChannel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
@@ -34,18 +34,18 @@ export const alarmsProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.alarms.setChannel)),
+    .mutation(forwardTo((services) => services.alarms.setChannel)),
 
   removeChannel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(forwardTo((ports) => ports.alarms.removeChannel)),
+    .mutation(forwardTo((services) => services.alarms.removeChannel)),
 
   // It records nothing, but somebody gets a message.
   test: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name }))
-    .mutation(({ ctx, input }) => ctx.ports.alarms.test(input)),
+    .mutation(({ ctx, input }) => ctx.services.alarms.test(input)),
 
   history: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.alarms.history(),
+    ctx.services.alarms.history(),
   ),
 });

@@ -7,14 +7,14 @@ import {
 } from '#domain/admin/operators/alert-channels.ts';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import { openWebhook, type Webhook } from './alarm-couriers.ts';
 import type { AlarmWatch } from './alarm-watch.ts';
-import type { AlarmsPort, ChannelRequest } from './alerts-types.ts';
+import type { AlertsService, ChannelRequest } from './alerts-types.ts';
 
-export interface AlarmsParts extends PortParts {
+export interface AlarmsDeps extends ServiceDeps {
   readonly alarmWatch: AlarmWatch;
 }
 
@@ -24,10 +24,10 @@ const TRUST_CHARS_MAX = 12_000; // Four large certificates; they are sealed with
 
 const malformed = (text: string): AdminRefusal => new AdminRefusal('malformed', text);
 
-export function alarmsPort(parts: AlarmsParts): AlarmsPort {
-  const { models, alarmWatch } = parts;
+export function alertsService(deps: AlarmsDeps): AlertsService {
+  const { models, alarmWatch } = deps;
   function named(name: string): AlarmChannel {
-    const channel = models.alarmChannels.all().find((one) => one.name === name);
+    const channel = models.alarmChannels.all().find((item) => item.name === name);
     if (channel) return channel;
     throw new AdminRefusal(
       'unknown',
@@ -39,17 +39,17 @@ export function alarmsPort(parts: AlarmsParts): AlarmsPort {
       models.alarmChannels.all().map((channel) => {
         const { name, kind, target, least } = channel;
         // What was sent, and what failed, is not in the log.
-        const health = parts.past ? { sentAtMs: null, failure: null } : alarmWatch.health(channel);
+        const health = deps.past ? { sentAtMs: null, failure: null } : alarmWatch.health(channel);
         return { name, kind, target, least, ...health };
       }),
     async setChannel(request, by) {
       const { name, kind, least } = request;
-      const destination = await destinationOf(parts, request).catch((error: Error) => {
-        throw unavailable(error);
+      const destination = await destinationOf(deps, request).catch((error: Error) => {
+        throw toRefusal(error);
       });
       const channel = { name, kind, least, target: destination.target, sealed: destination.sealed };
       await perform(
-        parts,
+        deps,
         alarmChannelsDecider,
         ALARM_CHANNELS_STREAM,
         { type: 'SetAlarmChannel', channel, at: by.atMs },
@@ -58,7 +58,7 @@ export function alarmsPort(parts: AlarmsParts): AlarmsPort {
     },
     async removeChannel(request, by) {
       const command = { type: 'RemoveAlarmChannel', name: named(request.name).name, at: by.atMs } as const;
-      await perform(parts, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
+      await perform(deps, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
     },
     test: async ({ name }) => ({ problem: await alarmWatch.test(named(name)) }),
     history: async () =>
@@ -70,10 +70,10 @@ export function alarmsPort(parts: AlarmsParts): AlarmsPort {
 }
 
 async function destinationOf(
-  parts: PortParts,
+  deps: ServiceDeps,
   { name, kind, target, secret, trusted }: ChannelRequest,
 ): Promise<Destination> {
-  const known = parts.models.alarmChannels.all().find((one) => one.name === name && one.kind === kind);
+  const known = deps.models.alarmChannels.all().find((item) => item.name === name && item.kind === kind);
   if (secret !== undefined && kind !== 'webhook') throw malformed('Only a webhook has a secret.');
   if (trusted && kind !== 'webhook') throw malformed('Only a webhook takes a CA certificate.');
   const given = {
@@ -83,9 +83,9 @@ async function destinationOf(
   if (target === undefined) {
     if (known === undefined) throw malformed('Enter the address of the channel.');
     if (Object.keys(given).length === 0 || known.sealed === null) return known;
-    return sealedWebhook(parts, { ...(await openWebhook(parts, known.sealed)), ...given }, known);
+    return sealedWebhook(deps, { ...(await openWebhook(deps, known.sealed)), ...given }, known);
   }
-  if (kind === 'webhook') return sealedWebhook(parts, { url: target, secret: null, ...given }, known);
+  if (kind === 'webhook') return sealedWebhook(deps, { url: target, secret: null, ...given }, known);
   if (kind === 'syslog') {
     // A socket of the machine is for whoever may change its files.
     if ((syslogAddress(target)?.way ?? 'unix') !== 'unix') return { target, sealed: null };
@@ -93,7 +93,7 @@ async function destinationOf(
   }
   const parsed = parseMailbox(target);
   if (!parsed.ok) throw malformed('This is not a mail address.');
-  if (parts.models.people.domainOf(parsed.address.text) !== null)
+  if (deps.models.people.domainOf(parsed.address.text) !== null)
     return { target: parsed.address.text, sealed: null };
   throw new AdminRefusal(
     'not-allowed',
@@ -111,7 +111,7 @@ function trustIn(file: { readonly base64: string } | null): string | undefined {
 }
 
 async function sealedWebhook(
-  parts: PortParts,
+  deps: ServiceDeps,
   webhook: Webhook,
   known: AlarmChannel | undefined,
 ): Promise<Destination> {
@@ -125,8 +125,8 @@ async function sealedWebhook(
     throw malformed('Write the address of the webhook with https:// or http://, and without a user name.');
   const text = JSON.stringify(webhook);
   // Sealed again it would look like a change.
-  const before = known?.sealed ? await openWebhook(parts, known.sealed).catch(() => null) : null;
+  const before = known?.sealed ? await openWebhook(deps, known.sealed).catch(() => null) : null;
   if (known && JSON.stringify(before) === text) return known;
-  const sealed = await parts.keys.sealToken({ purpose: 'server-password', data: Buffer.from(text, 'utf8') });
+  const sealed = await deps.keys.sealToken({ purpose: 'server-password', data: Buffer.from(text, 'utf8') });
   return { target: url.origin, sealed };
 }

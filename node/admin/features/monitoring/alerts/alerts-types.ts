@@ -17,7 +17,7 @@ export interface ChannelRequest extends Pick<AlarmChannel, 'name' | 'kind' | 'le
   readonly trusted?: { readonly base64: string } | null | undefined;
 }
 
-export interface AlarmsPort {
+export interface AlertsService {
   channels(): Promise<readonly ChannelRow[]>;
   /** Adds it, or changes the one of this name. */
   setChannel(request: ChannelRequest, by: Actor): Promise<void>;

@@ -2,11 +2,11 @@
 
 import type { AlarmSource, ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
-import type { AlarmsParts } from './alerts-service.ts';
+import type { AlarmsDeps } from './alerts-service.ts';
 
 const PLACE = { severity: 'amber', page: '/system/alarms', of: 'gateway' } as const;
 
-export function channelAlarms({ models, layout, alarmWatch }: AlarmsParts): AlarmSource {
+export function channelAlarms({ models, layout, alarmWatch }: AlarmsDeps): AlarmSource {
   return () => {
     const alarms = models.alarmChannels.all().flatMap((channel): ToldAlarm[] => {
       const { name } = channel;

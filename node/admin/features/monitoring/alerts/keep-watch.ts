@@ -1,7 +1,7 @@
 /** Feeds the watch of alarms and the plot of the queue from the gateway's status, whether or not anybody has the page open. */
 
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
-import type { StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import { askSources } from '#node/admin/server/api/alarm-source.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
@@ -14,7 +14,7 @@ const POLL_MS_MIN = 250;
 export function alertsJob(
   { settings }: ProcessContext,
   watch: AlarmWatch,
-  port: StatusPort,
+  port: StatusService,
   flow: Pick<FlowTally, 'noteQueueAge'>,
 ): Job {
   const intervalMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));

@@ -1,12 +1,12 @@
 /** Procedures about the gateway's health: what runs, what waits, what is wrong and what to do. */
 
 import { read, router } from '#node/admin/server/api/trpc.ts';
-import type { GatewayStatus, StatusPort } from './status-types.ts';
+import type { GatewayStatus, StatusService } from './status-types.ts';
 import { toldAlarms } from './told-alarms.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly status: StatusPort;
+  interface AdminServices {
+    readonly status: StatusService;
   }
 }
 
@@ -21,10 +21,10 @@ function withoutOwners(status: GatewayStatus): GatewayStatus {
   };
 }
 
-export const statusProcedures = router({
+export const statusRouter = router({
   overview: read({ access: 'signed-in', scope: 'gateway', past: false, discloses: 'nothing' }).query(
     async ({ ctx }) => {
-      const whole = await ctx.ports.status.status();
+      const whole = await ctx.services.status.status();
       const status = ctx.caller?.procedures.has('certificates.list') ? whole : withoutOwners(whole);
       return { status, alarms: toldAlarms(status, Date.now()), sessions: ctx.signIn.sessions.count() };
     },

@@ -4,10 +4,10 @@ import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import { limitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import { clusterGlance } from '#node/admin/features/system/cluster/cluster-summary.ts';
-import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { clusterSummary } from '#node/admin/features/system/cluster/cluster-summary.ts';
+import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type AlarmSources, askSources } from '#node/admin/server/api/alarm-source.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
@@ -25,19 +25,19 @@ import { heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';
 import { authorityConcerns } from '#projections/authorities.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { GatewayStatus, ProcessStatus, StatusPort } from './status-types.ts';
+import type { GatewayStatus, ProcessStatus, StatusService } from './status-types.ts';
 import { webmailHealth } from './webmail-health.ts';
 
 const AT_PORTS: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webmail'];
 
-export function statusPort(
-  parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view' | 'details'> },
+export function statusService(
+  deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view' | 'details'> },
   sources: AlarmSources,
-): StatusPort {
-  const { settings, layout, ledger } = parts;
+): StatusService {
+  const { settings, layout, ledger } = deps;
   const hsm = hsmConsole(layout);
-  const glance = clusterGlance(parts, parts.cluster);
-  const endings = everySoOften(() => endingsOf(parts, Date.now(), 0));
+  const summary = clusterSummary(deps, deps.cluster);
+  const endings = everySoOften(() => endingsOf(deps, Date.now(), 0));
   const wrongFiles = everySoOften(() => wrongCertificateFiles(settings));
   const firstEnds = everySoOften(() =>
     Object.fromEntries(
@@ -61,21 +61,22 @@ export function statusPort(
       const queue = listQueue(layout);
       const held = heldMails(layout);
       const quarantined = queue.deferred.filter(isQuarantined).length;
-      const undecided = undecidedKeys(parts.models, Date.now());
+      const undecided = undecidedKeys(deps.models, Date.now());
       return {
         node: settings.node,
         hostname: settings.hostname,
         version: VERSION,
         tryOut: settings.tryOut,
-        ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(parts), ...wrongFiles()],
+        ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(deps), ...wrongFiles()],
         processes,
         hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
-        log: hasLedger ? await logStatus(parts) : null,
+        log: hasLedger ? await logStatus(deps) : null,
         spool: {
           waiting: countOf(layout.spoolReady, '.sgf'),
           held: held.length + quarantined,
           damaged: held.filter(({ holdId }) => isDamaged(holdId)).length,
-          undecided: held.filter((one) => !isDamaged(one.holdId) && !one.held?.pdfWait).length + quarantined,
+          undecided:
+            held.filter((item) => !isDamaged(item.holdId) && !item.held?.pdfWait).length + quarantined,
           freeBytes: disk.bavail * disk.bsize,
           freeBytesMin: settings.receive.freeBytesMin,
         },
@@ -88,23 +89,23 @@ export function statusPort(
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
         ending: endingSoon(endings(), Date.now()),
         firstEndsMs: firstEnds(),
-        backupAtMs: parts.models.backups.lastTested(settings.node)?.begunAt ?? null,
-        hasMailDomain: [...parts.models.people.domains()].length > 0,
+        backupAtMs: deps.models.backups.lastTested(settings.node)?.begunAt ?? null,
+        hasMailDomain: [...deps.models.people.domains()].length > 0,
         cloudDoubt: lastDoubt(layout, Date.now()),
         webmail: webmailHealth(layout, queue),
-        approvalsWaiting: approvalsWaiting(parts.models.approvals),
-        seats: parts.models.people.seats(),
-        directories: directoryConcerns(parts.models.directories.all(), Date.now()),
-        authorities: authorityConcerns(parts.models.authorities, Date.now()),
+        approvalsWaiting: approvalsWaiting(deps.models.approvals),
+        seats: deps.models.people.seats(),
+        directories: directoryProblems(deps.models.directories.all(), Date.now()),
+        authorities: authorityConcerns(deps.models.authorities, Date.now()),
         copies: isWanted('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
-        limits: limitRows(parts.models.door.limits, settings).filter(({ from }) => from === 'log'),
+        limits: limitRows(deps.models.door.limits, settings).filter(({ from }) => from === 'log'),
         listeners: settings.receive.listeners.map(({ name, address, port, zone }) => ({
           name,
           address,
           port,
           zone,
         })),
-        cluster: hasLedger ? await glance().catch(() => null) : null, // The process list tells it.
+        cluster: hasLedger ? await summary().catch(() => null) : null, // The process list tells it.
         topicAlarms: await askSources(sources, Date.now()),
       };
     },
@@ -117,7 +118,7 @@ export function statusPort(
     return name === 'receive' && spoolIsBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
   }
 
-  async function logStatus({ ledger: from }: Pick<PortParts, 'ledger'>): Promise<GatewayStatus['log']> {
+  async function logStatus({ ledger: from }: Pick<ServiceDeps, 'ledger'>): Promise<GatewayStatus['log']> {
     try {
       const [status, head] = await Promise.all([from.status(), ledger.head()]);
       return {
@@ -168,10 +169,10 @@ function withPdfWaits(line: LineState, held: ReturnType<typeof heldMails>): Line
 /** `receive` tells it by a file: there is no other way from there to here. */
 function spoolIsBroken(layout: Layout): boolean {
   try {
-    const told = JSON.parse(readFileSync(join(layout.trace, 'receive.state.json'), 'utf8')) as {
+    const reported = JSON.parse(readFileSync(join(layout.trace, 'receive.state.json'), 'utf8')) as {
       state?: string;
     };
-    return told.state === 'broken';
+    return reported.state === 'broken';
   } catch {
     return false; // Not told yet.
   }
@@ -188,7 +189,7 @@ const approvalsWaiting = (approvals: ReadModels['approvals']): number =>
     .filter(({ status, facts }) => status === 'asked' && approvals.isDemandedFor(facts.act)).length;
 
 /** The settings name an organisation, and only the log knows which there are: mail of such a listener is signed for nobody. */
-function unboundListeners({ settings, models }: PortParts): GatewayStatus['ignoredSettings'] {
+function unboundListeners({ settings, models }: ServiceDeps): GatewayStatus['ignoredSettings'] {
   const known = models.organisations.names();
   return settings.receive.listeners.flatMap(({ organisation, name }) =>
     organisation === undefined || known.includes(organisation)

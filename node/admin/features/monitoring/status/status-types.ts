@@ -93,7 +93,7 @@ export interface GatewayStatus {
   readonly topicAlarms: readonly ToldAlarm[];
 }
 
-export interface StatusPort {
+export interface StatusService {
   /** `quietly`: no connection is made to the gateway's own ports, where it would be counted and traced. */
   status(how?: { readonly quietly: boolean }): Promise<GatewayStatus>;
 }

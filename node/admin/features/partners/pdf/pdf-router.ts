@@ -14,11 +14,11 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { PdfAdminPort } from './pdf-types.ts';
+import type { PdfService } from './pdf-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly pdf: PdfAdminPort;
+  interface AdminServices {
+    readonly pdf: PdfService;
   }
 }
 
@@ -29,18 +29,18 @@ const sender = line(ADDRESS_CHARS_MAX).min(1);
 const pair = z.strictObject({ sender, recipient });
 const domain = line(253).min(1);
 
-export const pdfProcedures = router({
+export const pdfRouter = router({
   pairs: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         ...pageInput('sender', 'recipient', 'state', 'sinceMs'),
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.pdf.pairs(input)),
+    .query(({ ctx, input }) => ctx.services.pdf.pairs(input)),
 
   pair: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(pair)
-    .query(({ ctx, input }) => ctx.ports.pdf.pair(input)),
+    .query(({ ctx, input }) => ctx.services.pdf.pair(input)),
 
   /** The password in clear: recorded with its reason, then shown. */
   show: change({
@@ -50,19 +50,19 @@ export const pdfProcedures = router({
     dangerous: true,
   })
     .input(pair.extend({ number: z.number().int().positive(), reason }))
-    .mutation(forwardTo((ports) => ports.pdf.show)),
+    .mutation(forwardTo((services) => services.pdf.show)),
 
   reset: change({ access: 'partners', scope: 'organisation', discloses: 'nothing' })
     .input(pair.extend({ reason }))
-    .mutation(forwardTo((ports) => ports.pdf.reset)),
+    .mutation(forwardTo((services) => services.pdf.reset)),
 
   resendNotice: change({ access: 'partners', scope: 'organisation', discloses: 'nothing' })
     .input(pair.extend({ reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.pdf.resendNotice)),
+    .mutation(forwardTo((services) => services.pdf.resendNotice)),
 
   unlock: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
     .input(pair.extend({ reason }))
-    .mutation(forwardTo((ports) => ports.pdf.unlock)),
+    .mutation(forwardTo((services) => services.pdf.unlock)),
 
   statistics: read({
     access: 'partners',
@@ -71,7 +71,7 @@ export const pdfProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.pdf.statistics()),
+  }).query(({ ctx }) => ctx.services.pdf.statistics()),
 
   policy: read({
     access: 'rules',
@@ -80,14 +80,14 @@ export const pdfProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.pdf.policy()),
+  }).query(({ ctx }) => ctx.services.pdf.policy()),
 
   setPolicy: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ policy: pdfPolicySchema, reason }))
-    .mutation(forwardTo((ports) => ports.pdf.setPolicy)),
+    .mutation(forwardTo((services) => services.pdf.setPolicy)),
 
   templates: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.pdf.templates(),
+    ({ ctx }) => ctx.services.pdf.templates(),
   ),
 
   preview: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' })
@@ -99,13 +99,13 @@ export const pdfProcedures = router({
         sheet: z.enum(['cover', 'last', 'mail', 'notice', 'invitation']),
       }),
     )
-    .mutation(({ ctx, input }) => ctx.ports.pdf.preview(input)),
+    .mutation(({ ctx, input }) => ctx.services.pdf.preview(input)),
 
   setTemplate: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, template: templateSchema, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.pdf.setTemplate)),
+    .mutation(forwardTo((services) => services.pdf.setTemplate)),
 
   removeTemplate: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.pdf.removeTemplate)),
+    .mutation(forwardTo((services) => services.pdf.removeTemplate)),
 });

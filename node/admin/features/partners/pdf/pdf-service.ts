@@ -13,17 +13,17 @@ import { PDF_POLICY_STREAM, pdfPolicyDecider } from '#domain/partners/pdf/pdf-po
 import { DEFAULT_TEMPLATE, templateDecider, templateStream } from '#domain/partners/pdf/template-record.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { matches, type PortParts, page, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
-import type {
-  PdfPair as Names,
-  PdfAdminPort,
-  PdfPairDetail,
-  PdfPairRow,
-  PdfStatistics,
-} from './pdf-types.ts';
+import {
+  matches,
+  paginate,
+  perform,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
+import type { PdfPair as Names, PdfPairDetail, PdfPairRow, PdfService, PdfStatistics } from './pdf-types.ts';
 
-export function pdfAdminPort(parts: PortParts & { readonly nowMs: () => number }): PdfAdminPort {
-  const { pdf } = parts.models;
+export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number }): PdfService {
+  const { pdf } = deps.models;
   const namesOf = ({ sender, recipient }: Names): Names => ({
     sender: isAnySender(sender) ? sender : addressKey(addressOf(sender)),
     recipient: addressKey(addressOf(recipient)),
@@ -33,77 +33,77 @@ export function pdfAdminPort(parts: PortParts & { readonly nowMs: () => number }
     if (pdf.pair(sender, recipient).version > 0) return { sender, recipient };
     throw new AdminRefusal('unknown', 'There is no password for this pair.');
   };
-  const rows = (): PdfPairRow[] => allPairs(parts).map((pair) => rowOf(parts, pair));
+  const rows = (): PdfPairRow[] => allPairs(deps).map((pair) => rowOf(deps, pair));
   return {
     async pairs(request) {
       const found = rows()
         .filter((row) => matches(request.search, row.sender, row.recipient))
         .sort((a, b) => (b.sinceMs ?? Infinity) - (a.sinceMs ?? Infinity));
-      return page(found, request);
+      return paginate(found, request);
     },
     async pair(names) {
       const { sender, recipient } = namesOf(names);
-      const pair = allPairs(parts).find((p) => p.sender === sender && p.recipient === recipient);
-      return pair ? detailOf(parts, pair) : null;
+      const pair = allPairs(deps).find((p) => p.sender === sender && p.recipient === recipient);
+      return pair ? detailOf(deps, pair) : null;
     },
     async show({ number, ...names }, by) {
       const { sender, recipient } = known(names);
       const stream = pdfPairStream(sender, recipient);
       const command = { type: 'ShowPdfPassword', password: number, at: by.atMs } as const;
-      const { version: showing } = await perform(parts, pdfPairDecider, stream, command, by);
-      const ask = parts.keys.showPdfPassword({ stream, showing });
+      const { version: showing } = await perform(deps, pdfPairDecider, stream, command, by);
+      const ask = deps.keys.showPdfPassword({ stream, showing });
       const password = await ask.catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
       return { password };
     },
     async reset(names, by) {
       const { sender, recipient } = known(names);
       const command = { type: 'VoidPdfPassword', by: 'operator', at: by.atMs } as const;
-      await perform(parts, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
+      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
     async resendNotice(names, by) {
       const { sender, recipient } = known(names);
       const command = { type: 'AskPdfNotice', at: by.atMs } as const;
-      await perform(parts, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
+      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
     async unlock(names, by) {
       const { sender, recipient } = known(names);
       const command = { type: 'UnlockPdfAccount', at: by.atMs } as const;
-      await perform(parts, pdfAccessDecider, pdfAccessStream(sender, recipient), command, by);
+      await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, by);
     },
-    statistics: async () => statisticsOf(rows(), allPairs(parts), parts.nowMs()),
+    statistics: async () => statisticsOf(rows(), allPairs(deps), deps.nowMs()),
     async policy() {
-      if (parts.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the log.
-      const { publicKey } = await parts.keys.signOrder({ data: new Uint8Array(0) }).catch((error: Error) => {
-        throw unavailable(error);
+      if (deps.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the log.
+      const { publicKey } = await deps.keys.signOrder({ data: new Uint8Array(0) }).catch((error: Error) => {
+        throw toRefusal(error);
       });
       return { policy: pdf.policy, messengerKey: Buffer.from(publicKey).toString('base64url') };
     },
     async setPolicy({ policy }, by) {
-      const hasWebmail = parts.models.webmail.policy.url !== null;
+      const hasWebmail = deps.models.webmail.policy.url !== null;
       const command = { type: 'SetPdfPolicy', policy, hasWebmail, at: by.atMs } as const;
-      await perform(parts, pdfPolicyDecider, PDF_POLICY_STREAM, command, by);
+      await perform(deps, pdfPolicyDecider, PDF_POLICY_STREAM, command, by);
     },
     templates: async () => [...pdf.templates()].map(([domain, template]) => ({ domain, template })),
     async setTemplate({ domain: text, template }, by) {
-      const domain = templateDomain(parts, text);
+      const domain = templateDomain(deps, text);
       const command = { type: 'SetPdfTemplate', domain, template, at: by.atMs } as const;
-      await perform(parts, templateDecider, templateStream(domain), command, by);
+      await perform(deps, templateDecider, templateStream(domain), command, by);
     },
     async preview(request) {
       // Fonts and layout are loaded when somebody looks, not with every start of `web`.
       const { templatePreview } = await import('#node/formats/pdf/preview/template-preview.ts');
-      return templatePreview(request, parts.nowMs());
+      return templatePreview(request, deps.nowMs());
     },
     async removeTemplate({ domain }, by) {
       const command = { type: 'RemovePdfTemplate', at: by.atMs } as const;
-      await perform(parts, templateDecider, templateStream(domain), command, by);
+      await perform(deps, templateDecider, templateStream(domain), command, by);
     },
   };
 }
 
-function templateDomain({ models }: PortParts, text: string): string {
+function templateDomain({ models }: ServiceDeps, text: string): string {
   if (text === DEFAULT_TEMPLATE) return text;
   const domain = canonicalDomain(text);
   if (domain !== null && models.people.domainOf(`x@${domain}`)) return domain;
@@ -111,7 +111,7 @@ function templateDomain({ models }: PortParts, text: string): string {
 }
 
 /** Also those that are only invited yet. */
-function allPairs({ models }: PortParts): PdfPair[] {
+function allPairs({ models }: ServiceDeps): PdfPair[] {
   const pairs = [...models.pdf.pairs()];
   const invited = [...models.pdf.openInvitations()].filter(
     ({ sender, recipient }) => models.pdf.pair(sender, recipient).passwords.length === 0,
@@ -127,10 +127,10 @@ function allPairs({ models }: PortParts): PdfPair[] {
   ];
 }
 
-function rowOf(parts: PortParts & { readonly nowMs: () => number }, pair: PdfPair): PdfPairRow {
-  const { pdf } = parts.models;
+function rowOf(deps: ServiceDeps & { readonly nowMs: () => number }, pair: PdfPair): PdfPairRow {
+  const { pdf } = deps.models;
   const { sender, recipient, passwords } = pair;
-  const nowMs = parts.nowMs();
+  const nowMs = deps.nowMs();
   const last = passwords.at(-1);
   const access = pdf.access(sender, recipient);
   const invitation = pdf.invitation(sender, recipient);
@@ -152,11 +152,11 @@ function rowOf(parts: PortParts & { readonly nowMs: () => number }, pair: PdfPai
   };
 }
 
-function detailOf(parts: PortParts & { readonly nowMs: () => number }, pair: PdfPair): PdfPairDetail {
+function detailOf(deps: ServiceDeps & { readonly nowMs: () => number }, pair: PdfPair): PdfPairDetail {
   const history = pair.passwords.map(({ version, origin, since, until, expiresAt, handedOver }) => {
     return { number: version, origin, sinceMs: since, untilMs: until, expiresAtMs: expiresAt, handedOver };
   });
-  return { ...rowOf(parts, pair), language: pair.language, history: history.reverse() };
+  return { ...rowOf(deps, pair), language: pair.language, history: history.reverse() };
 }
 
 const DAYS = 30;

@@ -59,7 +59,7 @@ export interface PdfPair {
   readonly recipient: string;
 }
 
-export interface PdfAdminPort {
+export interface PdfService {
   pairs(request: PageRequest): Promise<Page<PdfPairRow>>;
   pair(pair: PdfPair): Promise<PdfPairDetail | null>;
   /** The password in clear; recorded with the reason before it is shown. */

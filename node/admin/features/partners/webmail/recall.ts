@@ -1,11 +1,11 @@
 /** Takes back an unread letter for an operator, who names the mail and the recipient as its trace does. */
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { AllTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { type RecallAnswer, recallLetter } from '#node/partners/webmail-accounts/recall-letter.ts';
-import type { WebmailPort } from './webmail-types.ts';
+import type { WebmailService } from './webmail-types.ts';
 
 const REFUSALS: Readonly<Record<Exclude<RecallAnswer, 'asked'>, string>> = {
   none: 'This mail lies in no mailbox of webmail.',
@@ -14,28 +14,28 @@ const REFUSALS: Readonly<Record<Exclude<RecallAnswer, 'asked'>, string>> = {
   gone: 'It is not in the mailbox any more.',
 };
 
-export function recallPort(
-  parts: PortParts & { readonly traces: Pick<AllTraces, 'get'> },
-): Pick<WebmailPort, 'recall'> {
-  const { traces, settings } = parts;
+export function recallMethods(
+  deps: ServiceDeps & { readonly traces: Pick<ClusterTraces, 'get'> },
+): Pick<WebmailService, 'recall'> {
+  const { traces, settings } = deps;
   return {
     async recall({ spoolId, recipient }, by: Actor) {
       const wanted = addressKey(addressOf(recipient));
       const { mail } = await traces.get(spoolId);
       const isWanted = (address: string): boolean => addressKey(address) === wanted;
       const copy = mail?.decision?.recipients
-        .flatMap((one) =>
-          isWanted(one.recipient) ? one.copies : one.copies.filter((c) => isWanted(c.deliverTo)),
+        .flatMap((item) =>
+          isWanted(item.recipient) ? item.copies : item.copies.filter((c) => isWanted(c.deliverTo)),
         )
         .find(({ protection }) => protection === 'webmail');
       if (!mail?.sender || !copy) throw new AdminRefusal('unknown', REFUSALS.none);
       const letter = { queueId: copy.queueId, recipient: copy.deliverTo, sender: mail.sender } as const;
       const answer = await recallLetter(
-        { ...parts, node: settings.node },
+        { ...deps, node: settings.node },
         { ...letter, by: 'operator' },
         metaOf(by),
       ).catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
       if (answer !== 'asked') throw new AdminRefusal('not-allowed', REFUSALS[answer]);
     },

@@ -13,18 +13,18 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { WebmailPort } from './webmail-types.ts';
+import type { WebmailService } from './webmail-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly webmail: WebmailPort;
+  interface AdminServices {
+    readonly webmail: WebmailService;
   }
 }
 
 const name = line(40);
 const address = line(320).min(3);
 
-export const webmailProcedures = router({
+export const webmailRouter = router({
   servers: read({
     access: 'mail-flow',
     roles: ['network-operator', 'user-operator'],
@@ -32,13 +32,13 @@ export const webmailProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.webmail.servers()),
+  }).query(({ ctx }) => ctx.services.webmail.servers()),
   addServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, token: z.string().max(2000), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.webmail.addServer)),
+    .mutation(forwardTo((services) => services.webmail.addServer)),
   removeServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(({ ctx, input }) => ctx.ports.webmail.removeServer(input, actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.webmail.removeServer(input, actorOf(ctx, input.reason))),
   policy: read({
     access: 'rules',
     roles: ['policy-operator', 'network-operator', 'user-operator'],
@@ -46,10 +46,10 @@ export const webmailProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.webmail.policy()),
+  }).query(({ ctx }) => ctx.services.webmail.policy()),
   setPolicy: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ policy: webmailPolicySchema, reason }))
-    .mutation(forwardTo((ports) => ports.webmail.setPolicy)),
+    .mutation(forwardTo((services) => services.webmail.setPolicy)),
 
   accounts: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
@@ -58,10 +58,10 @@ export const webmailProcedures = router({
         state: z.enum(['invited', 'told', 'chosen', 'closed']).nullable().default(null),
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.webmail.accounts(input)),
+    .query(({ ctx, input }) => ctx.services.webmail.accounts(input)),
   history: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ address }))
-    .query(({ ctx, input }) => ctx.ports.webmail.history(input)),
+    .query(({ ctx, input }) => ctx.services.webmail.history(input)),
   /** The new password in clear: recorded with its reason, then shown. */
   resetPassword: change({
     access: 'partners',
@@ -70,7 +70,7 @@ export const webmailProcedures = router({
     dangerous: true,
   })
     .input(z.strictObject({ address, reason }))
-    .mutation(forwardTo((ports) => ports.webmail.resetPassword)),
+    .mutation(forwardTo((services) => services.webmail.resetPassword)),
   reopen: change({
     access: 'partners',
     scope: 'gateway',
@@ -78,16 +78,16 @@ export const webmailProcedures = router({
     dangerous: true,
   })
     .input(z.strictObject({ address, reason }))
-    .mutation(forwardTo((ports) => ports.webmail.reopen)),
+    .mutation(forwardTo((services) => services.webmail.reopen)),
   close: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
-    .mutation(forwardTo((ports) => ports.webmail.close)),
+    .mutation(forwardTo((services) => services.webmail.close)),
   removeSecondStep: change({ access: 'partners', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ address, reason }))
-    .mutation(forwardTo((ports) => ports.webmail.removeSecondStep)),
+    .mutation(forwardTo((services) => services.webmail.removeSecondStep)),
   recall: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ spoolId: line(100).min(1), recipient: address, reason }))
-    .mutation(forwardTo((ports) => ports.webmail.recall)),
+    .mutation(forwardTo((services) => services.webmail.recall)),
   statistics: read({
     access: 'partners',
     roles: ['user-operator', 'network-operator', 'policy-operator'],
@@ -95,5 +95,5 @@ export const webmailProcedures = router({
     scope: 'gateway',
     past: false,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.webmail.statistics()),
+  }).query(({ ctx }) => ctx.services.webmail.statistics()),
 });

@@ -7,28 +7,28 @@ import {
   webmailServerStream,
 } from '#domain/partners/webmail/webmail-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { perform, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
-import { accountsPort, type WebmailParts } from './accounts.ts';
-import { recallPort } from './recall.ts';
-import type { WebmailPort } from './webmail-types.ts';
+import { accountMethods, type WebmailDeps } from './accounts.ts';
+import { recallMethods } from './recall.ts';
+import type { WebmailService } from './webmail-types.ts';
 
-export function webmailPort(parts: WebmailParts): WebmailPort {
-  const { models, keys, layout } = parts;
+export function webmailService(deps: WebmailDeps): WebmailService {
+  const { models, keys, layout } = deps;
   const sealed = (secret: string): Promise<string> =>
     keys
       .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
       .catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
   const send = async (name: string, command: WebmailServerCommand, by: Actor): Promise<void> => {
-    await perform(parts, webmailServerDecider, webmailServerStream(name), command, by);
+    await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
   };
   return {
-    ...accountsPort(parts),
-    ...recallPort(parts),
+    ...accountMethods(deps),
+    ...recallMethods(deps),
     async servers() {
       const found = new Map(readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]));
       return models.webmail.servers().map(({ name, host, port, since }) => {
@@ -52,7 +52,7 @@ export function webmailPort(parts: WebmailParts): WebmailPort {
     policy: async () => models.webmail.policy,
     async setPolicy({ policy }, by) {
       const command = { type: 'SetWebmailPolicy', policy, at: by.atMs } as const;
-      await perform(parts, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, by);
+      await perform(deps, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, by);
     },
   };
 }

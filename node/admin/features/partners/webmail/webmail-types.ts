@@ -11,7 +11,7 @@ import type {
   WebmailAccountState,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import type { WebmailServerState } from '#node/storage/queue/webmail-state.ts';
-import type { LetterFigures } from './message-statistics.ts';
+import type { MessageStatistics } from './message-statistics.ts';
 
 export interface WebmailServerRow {
   readonly name: string;
@@ -22,7 +22,7 @@ export interface WebmailServerRow {
   readonly health: Omit<WebmailServerState, 'name'> | null;
 }
 
-export interface WebmailStatistics extends LetterFigures {
+export interface WebmailStatistics extends MessageStatistics {
   readonly byState: Readonly<Record<WebmailAccountState, number>>;
   /** What lies in the mailboxes; null: no server has told yet. */
   readonly items: number | null;
@@ -31,7 +31,7 @@ export interface WebmailStatistics extends LetterFigures {
   readonly refusedPosts: number;
 }
 
-export interface WebmailPort {
+export interface WebmailService {
   servers(): Promise<readonly WebmailServerRow[]>;
   /** `token`: as the server has shown it. */
   addServer(request: { name: string; token: string }, by: Actor): Promise<void>;

@@ -1,11 +1,11 @@
 /** Procedures about our own certification authorities. */
 import { z } from 'zod';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { AuthoritiesPort } from './authorities-types.ts';
+import type { AuthoritiesService } from './authorities-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly authorities: AuthoritiesPort;
+  interface AdminServices {
+    readonly authorities: AuthoritiesService;
   }
 }
 
@@ -23,18 +23,18 @@ const fileOf = ({ base64, password }: z.infer<typeof keyFile>) => ({
   password,
 });
 
-export const authoritiesProcedures = router({
+export const authoritiesRouter = router({
   list: read({
     access: 'authorities',
     alsoIn: ['certificates'],
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.authorities.list()),
+  }).query(({ ctx }) => ctx.services.authorities.list()),
 
   createIssuing: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ purpose: z.enum(['people', 'servers']).default('people'), reason }))
-    .mutation(forwardTo((ports) => ports.authorities.createIssuing)),
+    .mutation(forwardTo((services) => services.authorities.createIssuing)),
 
   saveKey: change({
     access: 'private-keys',
@@ -45,17 +45,21 @@ export const authoritiesProcedures = router({
   })
     .input(z.strictObject({ password: z.string().min(KEY_PASSWORD_CHARS_MIN).max(1024), reason }))
     .mutation(async ({ ctx, input: { password, reason: why } }) => {
-      const { bytes, ...file } = await ctx.ports.authorities.saveKey({ password }, actorOf(ctx, why));
+      const { bytes, ...file } = await ctx.services.authorities.saveKey({ password }, actorOf(ctx, why));
       return { ...file, base64: Buffer.from(bytes).toString('base64') };
     }),
 
   removeKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(keyFile)
-    .mutation(({ ctx, input }) => ctx.ports.authorities.removeKey(fileOf(input), actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.authorities.removeKey(fileOf(input), actorOf(ctx, input.reason)),
+    ),
 
   lendKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(keyFile)
-    .mutation(({ ctx, input }) => ctx.ports.authorities.lendKey(fileOf(input), actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.authorities.lendKey(fileOf(input), actorOf(ctx, input.reason)),
+    ),
 
   undecided: read({
     access: 'authorities',
@@ -63,15 +67,15 @@ export const authoritiesProcedures = router({
     scope: 'gateway',
     past: false,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.authorities.undecided()),
+  }).query(({ ctx }) => ctx.services.authorities.undecided()),
 
   decide: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id: line(100).min(4), trust: z.enum(['trusted', 'distrusted']), reason }))
-    .mutation(forwardTo((ports) => ports.authorities.decide)),
+    .mutation(forwardTo((services) => services.authorities.decide)),
 
   requestForPerson: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ address: line(320).min(3), reason }))
-    .mutation(forwardTo((ports) => ports.authorities.requestForPerson)),
+    .mutation(forwardTo((services) => services.authorities.requestForPerson)),
 
   requests: read({
     access: 'authorities',
@@ -79,20 +83,20 @@ export const authoritiesProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.authorities.requests()),
+  }).query(({ ctx }) => ctx.services.authorities.requests()),
 
   requestAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.ports.authorities.requestAuthority(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.authorities.requestAuthority(actorOf(ctx, input.reason))),
 
   dropRequest: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), reason }))
-    .mutation(forwardTo((ports) => ports.authorities.dropRequest)),
+    .mutation(forwardTo((services) => services.authorities.dropRequest)),
 
   installAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ base64: z.base64().max(FILE_BASE64_MAX), reason }))
     .mutation(({ ctx, input }) => {
       const bytes = Buffer.from(input.base64, 'base64');
-      return ctx.ports.authorities.installAuthority({ bytes }, actorOf(ctx, input.reason));
+      return ctx.services.authorities.installAuthority({ bytes }, actorOf(ctx, input.reason));
     }),
 });

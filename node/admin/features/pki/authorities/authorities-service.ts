@@ -2,41 +2,47 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { linesOfCrl } from '#domain/pki/certificates/authority.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { clockOf, metaOf, type PortParts, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  clockOf,
+  metaOf,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
-import type { AuthoritiesParts } from './authorities-deps.ts';
-import type { AuthoritiesPort, AuthorityRow } from './authorities-types.ts';
-import { companyRootPort } from './company-root.ts';
-import { rootKeyPort } from './root-key.ts';
-import { undecidedPort } from './undecided-authorities.ts';
+import type { AuthoritiesDeps } from './authorities-deps.ts';
+import type { AuthoritiesService, AuthorityRow } from './authorities-types.ts';
+import { companyRootMethods } from './company-root.ts';
+import { rootKeyMethods } from './root-key.ts';
+import { undecidedMethods } from './undecided-authorities.ts';
 
-export function authoritiesPort(parts: AuthoritiesParts): AuthoritiesPort {
+export function authoritiesService(deps: AuthoritiesDeps): AuthoritiesService {
   return {
-    list: () => listAuthorities(parts),
+    list: () => listAuthorities(deps),
     async createIssuing({ purpose }, by) {
-      const made = await parts.authority.createIssuing(purpose, metaOf(by)).catch((error: Error) => {
-        throw errorCode(error) === 'no-such-key' ? rootKeyAway() : unavailable(error);
+      const made = await deps.authority.createIssuing(purpose, metaOf(by)).catch((error: Error) => {
+        throw errorCode(error) === 'no-such-key' ? rootKeyAway() : toRefusal(error);
       });
-      await seen(parts);
+      await awaitReadModels(deps);
       return made;
     },
-    ...rootKeyPort(parts),
-    ...companyRootPort(parts),
-    ...undecidedPort(parts),
+    ...rootKeyMethods(deps),
+    ...companyRootMethods(deps),
+    ...undecidedMethods(deps),
   };
 }
 
 const rootKeyAway = (): AdminRefusal =>
   new AdminRefusal('not-allowed', "The root's private key is in your safe. Bring it back for an hour first.");
 
-async function listAuthorities(parts: PortParts): Promise<AuthorityRow[]> {
-  const { models, ledger } = parts;
+async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
+  const { models, ledger } = deps;
   const { state } = await readIssuing({ ledger });
-  const nowMs = clockOf(parts);
+  const nowMs = clockOf(deps);
   const inUse = new Map<string, number>();
   for (const { authorityId, status, facts } of models.certificates.all()) {
     if (authorityId === null || status !== 'known' || facts.notAfter < nowMs) continue;
@@ -52,7 +58,7 @@ async function listAuthorities(parts: PortParts): Promise<AuthorityRow[]> {
       name: commonName(subject),
       issuer: commonName(issuer),
       purpose,
-      issues: (['people', 'servers'] as const).filter((one) => state[one] === authorityId),
+      issues: (['people', 'servers'] as const).filter((item) => state[item] === authorityId),
       notAfterMs: notAfter,
       revoked: models.certificates.get(sha256)?.status === 'revoked',
       key: keyIsAway ? 'away' : 'here',

@@ -40,7 +40,7 @@ export interface UndecidedAuthority {
   readonly lastAtMs: number;
 }
 
-export interface AuthoritiesPort {
+export interface AuthoritiesService {
   /** The root first. */
   list(): Promise<readonly AuthorityRow[]>;
   /**

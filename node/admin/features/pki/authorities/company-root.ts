@@ -3,48 +3,48 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type AuthorityRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, perform, refusal, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, metaOf, perform, refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
-import type { AuthoritiesParts } from './authorities-deps.ts';
-import type { AuthoritiesPort, WaitingRequest } from './authorities-types.ts';
+import type { AuthoritiesDeps } from './authorities-deps.ts';
+import type { AuthoritiesService, WaitingRequest } from './authorities-types.ts';
 
 const waiting = ({ authorityId, request }: AuthorityRequest): WaitingRequest => ({
   authorityId,
   pem: requestPem(fromBase64Url(request)),
 });
 
-export function companyRootPort(
-  parts: AuthoritiesParts,
+export function companyRootMethods(
+  deps: AuthoritiesDeps,
 ): Pick<
-  AuthoritiesPort,
+  AuthoritiesService,
   'requests' | 'requestForPerson' | 'requestAuthority' | 'dropRequest' | 'installAuthority'
 > {
-  const { authority, ledger } = parts;
+  const { authority, ledger } = deps;
   return {
     requests: async () => (await readIssuing({ ledger })).state.requests.map(waiting),
     async requestForPerson(request, by) {
       const address = addressOf(request.address);
-      const name = parts.models.people.person(address)?.name ?? '';
+      const name = deps.models.people.person(address)?.name ?? '';
       const done = await authority.requestForPerson({ address, name }, metaOf(by)).catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
       if (done.kind === 'refused') {
         throw refusal(done.refusal === 'not-our-domain' ? 'not-ours' : done.refusal);
       }
-      await seen(parts);
+      await awaitReadModels(deps);
       return { pem: requestPem(done.request) };
     },
     async requestAuthority(by) {
       const request = await authority.requestAuthority(metaOf(by)).catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
       return waiting(request);
     },
     async dropRequest({ authorityId }, by) {
       const command = { type: 'DropAuthorityRequest' as const, authorityId, at: by.atMs };
-      await perform(parts, issuingDecider, ISSUING_STREAM, command, by);
+      await perform(deps, issuingDecider, ISSUING_STREAM, command, by);
     },
     async installAuthority({ bytes }, by) {
       const certificates = certificatesInFile(bytes);
@@ -52,10 +52,10 @@ export function companyRootPort(
         throw new AdminRefusal('malformed', 'There is no certificate in this file.');
       }
       const result = await authority.installAuthority(certificates, metaOf(by)).catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
       if (result.kind === 'refused') throw new AdminRefusal('not-allowed', result.why);
-      await seen(parts);
+      await awaitReadModels(deps);
       return { authorityId: result.authorityId };
     },
   };

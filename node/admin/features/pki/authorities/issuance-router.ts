@@ -7,11 +7,11 @@ import {
   VALIDITY_DAYS_MIN,
 } from '#domain/pki/certificates/certificate-profile.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { IssuancePort } from './issuance-types.ts';
+import type { IssuanceService } from './issuance-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly issuance: IssuancePort;
+  interface AdminServices {
+    readonly issuance: IssuanceService;
   }
 }
 
@@ -50,22 +50,22 @@ const plan = z.strictObject({
   reason,
 });
 
-export const issuanceProcedures = router({
+export const issuanceRouter = router({
   profiles: read({
     access: 'authorities',
     alsoIn: ['certificates'],
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.issuance.profiles()),
+  }).query(({ ctx }) => ctx.services.issuance.profiles()),
 
   setProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, profile, reason }))
-    .mutation(forwardTo((ports) => ports.issuance.setProfile)),
+    .mutation(forwardTo((services) => services.issuance.setProfile)),
 
   removeProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(forwardTo((ports) => ports.issuance.removeProfile)),
+    .mutation(forwardTo((services) => services.issuance.removeProfile)),
 
   reissue: read({
     access: 'authorities',
@@ -73,11 +73,11 @@ export const issuanceProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.issuance.reissue()),
+  }).query(({ ctx }) => ctx.services.issuance.reissue()),
 
   countReissue: read({ access: 'authorities', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ scope }))
-    .query(({ ctx, input }) => ctx.ports.issuance.countReissue(input)),
+    .query(({ ctx, input }) => ctx.services.issuance.countReissue(input)),
 
   beginReissue: change({
     access: 'authorities',
@@ -87,18 +87,18 @@ export const issuanceProcedures = router({
   })
     .input(plan)
     .mutation(({ ctx, input: { reason: why, why: revocation, ...rest } }) =>
-      ctx.ports.issuance.beginReissue({ ...rest, reason: revocation }, actorOf(ctx, why)),
+      ctx.services.issuance.beginReissue({ ...rest, reason: revocation }, actorOf(ctx, why)),
     ),
 
   pauseReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.ports.issuance.pauseReissue(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.issuance.pauseReissue(actorOf(ctx, input.reason))),
 
   resumeReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ perMinute, reason }))
-    .mutation(forwardTo((ports) => ports.issuance.resumeReissue)),
+    .mutation(forwardTo((services) => services.issuance.resumeReissue)),
 
   cancelReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.ports.issuance.cancelReissue(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.issuance.cancelReissue(actorOf(ctx, input.reason))),
 });

@@ -12,23 +12,23 @@ import {
   type ReissuePlan,
   reissueDecider,
 } from '#domain/pki/certificates/reissue.ts';
-import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, refusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import { peopleToReissue } from '#projections/reissue-work.ts';
-import type { IssuancePort, ProfileRow, ReissueProgress } from './issuance-types.ts';
+import type { IssuanceService, ProfileRow, ReissueProgress } from './issuance-types.ts';
 
-export function issuancePort(parts: PortParts): IssuancePort {
-  const { ledger, models } = parts;
+export function issuanceService(deps: ServiceDeps): IssuanceService {
+  const { ledger, models } = deps;
   const stateNow = async (): Promise<Reissue> =>
     foldStream(reissueDecider, await ledger.readStream(REISSUE_STREAM));
   const left = (scope: ReissuePlan['scope'], before: number): number =>
     [...peopleToReissue(models, scope, before, issuedAt)].length;
   const tell = (command: Parameters<typeof reissueDecider.decide>[0], by: Parameters<typeof perform>[4]) =>
-    perform(parts, reissueDecider, REISSUE_STREAM, command, by);
+    perform(deps, reissueDecider, REISSUE_STREAM, command, by);
 
   return {
     async profiles() {
@@ -52,11 +52,11 @@ export function issuancePort(parts: PortParts): IssuancePort {
         );
       }
       const command = { type: 'SetCertificateProfile' as const, domain, profile, at: by.atMs };
-      await perform(parts, certificateProfileDecider, profileStream(domain), command, by);
+      await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
     },
     async removeProfile({ domain }, by) {
       const command = { type: 'RemoveCertificateProfile' as const, at: by.atMs };
-      await perform(parts, certificateProfileDecider, profileStream(domain), command, by);
+      await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
     },
     async reissue() {
       const state = await stateNow();
@@ -75,7 +75,7 @@ export function issuancePort(parts: PortParts): IssuancePort {
       const people = left(scope, by.atMs);
       if (people === 0) throw refusal('nobody-to-do');
       const about = { scope: wordOf(scope), people: String(people) };
-      await withConsent(parts, { act: 'reissue-certificates', about, exactly: plan }, by, () =>
+      await withApproval(deps, { act: 'reissue-certificates', about, exactly: plan }, by, () =>
         tell({ type: 'BeginReissue', plan, people, at: by.atMs }, by),
       );
     },

@@ -23,7 +23,7 @@ export interface ReissueProgress {
   readonly failed: readonly { readonly address: string; readonly why: string }[];
 }
 
-export interface IssuancePort {
+export interface IssuanceService {
   profiles(): Promise<readonly ProfileRow[]>;
   setProfile(request: ProfileRow, by: Actor): Promise<void>;
   removeProfile(request: { domain: string }, by: Actor): Promise<void>;

@@ -1,24 +1,24 @@
 /** Procedures about authorities of others that issue our people's certificates by themselves. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { IssuersPort } from './issuers-types.ts';
+import type { IssuersService } from './issuers-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly issuers: IssuersPort;
+  interface AdminServices {
+    readonly issuers: IssuersService;
   }
 }
 
 const domain = line(253).min(1);
 
-export const issuersProcedures = router({
+export const issuersRouter = router({
   list: read({
     access: 'authorities',
     alsoIn: ['certificates'],
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.issuers.list()),
+  }).query(({ ctx }) => ctx.services.issuers.list()),
 
   set: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(
@@ -34,13 +34,13 @@ export const issuersProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.issuers.set)),
+    .mutation(forwardTo((services) => services.issuers.set)),
 
   remove: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(forwardTo((ports) => ports.issuers.remove)),
+    .mutation(forwardTo((services) => services.issuers.remove)),
 
   request: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ address: line(320).min(3), reason }))
-    .mutation(forwardTo((ports) => ports.issuers.request)),
+    .mutation(forwardTo((services) => services.issuers.request)),
 });

@@ -14,12 +14,12 @@ import type { ExternalRequest } from '#domain/pki/certificates/external-request.
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
+  awaitReadModels,
   metaOf,
-  type PortParts,
   perform,
   refusal,
-  seen,
-  unavailable,
+  type ServiceDeps,
+  toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
@@ -27,18 +27,18 @@ import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import { askIssuer } from '#node/pki/ca/external-enrolment.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { IssuerChange, IssuerRow, IssuersPort } from './issuers-types.ts';
+import type { IssuerChange, IssuerRow, IssuersService } from './issuers-types.ts';
 
-const PROBLEMS_TOLD_MAX = 20;
+const PROBLEMS_SHOWN_MAX = 20;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-interface Parts extends PortParts {
+interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'exchange'>;
   readonly nowMs: () => number;
 }
 
-export function issuersPort(parts: Parts): IssuersPort {
-  const { models, keys } = parts;
+export function issuersService(deps: Deps): IssuersService {
+  const { models, keys } = deps;
   const { externalIssuing } = models;
 
   async function userOf(
@@ -56,13 +56,13 @@ export function issuersPort(parts: Parts): IssuersPort {
   }
 
   const issuerAt = (domain: string, url: string): ExternalIssuer | undefined =>
-    externalIssuing.issuers.find((one) => one.domain === domain && one.url === url);
+    externalIssuing.issuers.find((item) => item.domain === domain && item.url === url);
 
   const sealedSecret = (secret: string): Promise<string> =>
     keys
       .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
       .catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
 
   /** The key stays: orders that are open belong to it. */
@@ -85,7 +85,7 @@ export function issuersPort(parts: Parts): IssuersPort {
   }
 
   return {
-    list: async () => externalIssuing.issuers.map((issuer) => rowOf(parts, issuer)),
+    list: async () => externalIssuing.issuers.map((issuer) => rowOf(deps, issuer)),
     async set(change, by) {
       const { domain, protocol, trust } = change;
       if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
@@ -107,11 +107,11 @@ export function issuersPort(parts: Parts): IssuersPort {
         ...(identity && { identity }),
       };
       const command = { type: 'SetExternalIssuer', ...issuer, at: by.atMs } as const;
-      await perform(parts, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
+      await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
     async remove({ domain }, by) {
       const command = { type: 'RemoveExternalIssuer', domain, at: by.atMs } as const;
-      await perform(parts, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
+      await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
     async request(request, by) {
       const address = addressOf(request.address);
@@ -123,20 +123,20 @@ export function issuersPort(parts: Parts): IssuersPort {
         );
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
-      const ports = { ...parts, seen: () => seen(parts) };
-      const end = await askIssuer(ports, caSettingsOf(parts.settings), issuer, person, metaOf(by)).catch(
+      const ports = { ...deps, seen: () => awaitReadModels(deps) };
+      const end = await askIssuer(ports, caSettingsOf(deps.settings), issuer, person, metaOf(by)).catch(
         (error: Error) => {
-          throw unavailable(error);
+          throw toRefusal(error);
         },
       );
-      await seen(parts);
+      await awaitReadModels(deps);
       if (end.kind !== 'not-possible') return end;
       throw refusal(end.refusal === 'not-our-domain' ? 'not-ours' : end.refusal);
     },
   };
 }
 
-function rowOf({ models, nowMs }: Parts, issuer: ExternalIssuer): IssuerRow {
+function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
   const { domain, protocol, url, trust, user, account, identity } = issuer;
   const { issuers, requests } = models.externalIssuing;
   const ofThis = [...requests].filter(([address]) => issuerOfAddress(issuers, address) === issuer);
@@ -144,10 +144,10 @@ function rowOf({ models, nowMs }: Parts, issuer: ExternalIssuer): IssuerRow {
     const why = whyNot(request);
     return why === '' ? [] : [{ address, why }];
   });
-  const isGood = (one: (typeof ofThis)[number][1]): boolean =>
-    one.status === 'answered' &&
-    one.notAfter > nowMs() &&
-    models.certificates.get(one.certificate)?.status === 'known';
+  const isGood = (item: (typeof ofThis)[number][1]): boolean =>
+    item.status === 'answered' &&
+    item.notAfter > nowMs() &&
+    models.certificates.get(item.certificate)?.status === 'known';
   return {
     domain,
     protocol,
@@ -158,8 +158,8 @@ function rowOf({ models, nowMs }: Parts, issuer: ExternalIssuer): IssuerRow {
     identityUntilMs: identity ? new X509Certificate(identity.certificate).validToDate.getTime() : null,
     issued: ofThis.filter(([, request]) => isGood(request)).length,
     waiting: ofThis.filter(([, { status }]) => status === 'waiting').length,
-    problems: problems.slice(0, PROBLEMS_TOLD_MAX),
-    ...(problems.length > PROBLEMS_TOLD_MAX && { moreProblems: problems.length - PROBLEMS_TOLD_MAX }),
+    problems: problems.slice(0, PROBLEMS_SHOWN_MAX),
+    ...(problems.length > PROBLEMS_SHOWN_MAX && { moreProblems: problems.length - PROBLEMS_SHOWN_MAX }),
   };
 }
 

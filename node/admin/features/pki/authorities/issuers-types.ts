@@ -32,7 +32,7 @@ export interface IssuerChange extends Pick<ExternalIssuer, 'domain' | 'protocol'
 
 export type IssuerOutcome = Exclude<IssuerEnd, { kind: 'not-possible' }>;
 
-export interface IssuersPort {
+export interface IssuersService {
   list(): Promise<readonly IssuerRow[]>;
   set(request: IssuerChange, by: Actor): Promise<void>;
   remove(request: { domain: string }, by: Actor): Promise<void>;

@@ -3,33 +3,33 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
 import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { seen } from '#node/admin/server/api/service-deps.ts';
-import { meantBy } from '#node/admin/server/api/short-id.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
-import type { AuthoritiesParts } from './authorities-deps.ts';
-import type { AuthoritiesPort, UndecidedAuthority } from './authorities-types.ts';
+import type { AuthoritiesDeps } from './authorities-deps.ts';
+import type { AuthoritiesService, UndecidedAuthority } from './authorities-types.ts';
 
-export function undecidedPort(parts: AuthoritiesParts): Pick<AuthoritiesPort, 'undecided' | 'decide'> {
+export function undecidedMethods(deps: AuthoritiesDeps): Pick<AuthoritiesService, 'undecided' | 'decide'> {
   return {
-    undecided: async () => (await undecidedIn(parts)).map(rowOf),
+    undecided: async () => (await undecidedIn(deps)).map(rowOf),
     async decide({ id, trust }, by) {
-      const all = await undecidedIn(parts);
-      const candidates = all.map((one) => ({ id: `smime/${one.sha256}`, recipients: [], one }));
-      const { one } = meantBy(id, candidates, 'No such authority waits for a decision.');
-      const entry = await importCertificate(parts, readCertificate(fromBase64Url(one.der)), null, by, 0);
+      const all = await undecidedIn(deps);
+      const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], one: item }));
+      const { one: item } = resolveShortId(id, candidates, 'No such authority waits for a decision.');
+      const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, by, 0);
       if (entry.outcome === 'refused') throw new AdminRefusal('not-allowed', entry.note);
-      await seen(parts);
-      const known = parts.models.certificates.get(one.sha256);
+      await awaitReadModels(deps);
+      const known = deps.models.certificates.get(item.sha256);
       if (!known) throw new Error('an authority that was imported is not known');
-      await trustCertificate(parts, known, trust, by);
+      await trustCertificate(deps, known, trust, by);
     },
   };
 }
 
 /** The latest first. */
-async function undecidedIn({ askGateways, models }: AuthoritiesParts): Promise<SeenAuthority[]> {
+async function undecidedIn({ askGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
   const isDecided = ({ sha256 }: SeenAuthority): boolean => {
     const known = models.certificates.get(sha256);
     const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
@@ -37,11 +37,11 @@ async function undecidedIn({ askGateways, models }: AuthoritiesParts): Promise<S
   };
   const seenBy = (await askGateways({ ask: 'authorities' })).flatMap(({ sources }) => sources ?? []);
   const all = new Map<string, SeenAuthority>();
-  for (const one of seenBy.flatMap(({ authorities = [] }) => authorities)) {
-    const other = all.get(one.sha256);
-    all.set(one.sha256, other ? together(other, one) : one);
+  for (const item of seenBy.flatMap(({ authorities = [] }) => authorities)) {
+    const other = all.get(item.sha256);
+    all.set(item.sha256, other ? together(other, item) : item);
   }
-  return [...all.values()].filter((one) => !isDecided(one)).sort((a, b) => b.lastAtMs - a.lastAtMs);
+  return [...all.values()].filter((item) => !isDecided(item)).sort((a, b) => b.lastAtMs - a.lastAtMs);
 }
 
 /** By two gateways. */

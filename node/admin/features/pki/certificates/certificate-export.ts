@@ -1,7 +1,7 @@
 /** Certificates and public keys as files. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
@@ -12,7 +12,7 @@ import { findCertificate } from './known-certificates.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 
 export async function exportFile(
-  { models }: PortParts,
+  { models }: ServiceDeps,
   { id, format }: { id: string; format: ExportFormat },
 ): Promise<ExportedFile> {
   const fingerprint = id.slice(id.indexOf('/') + 1);

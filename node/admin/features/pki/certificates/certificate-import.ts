@@ -6,7 +6,7 @@
  */
 
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
 import { type LoneRevocation, loneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
@@ -14,9 +14,9 @@ import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bun
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
 import type { ImportEntry, ImportReport } from './certificates-types.ts';
-import { importCertificate, lookAtCertificate } from './import-certificate.ts';
+import { importCertificate, previewCertificate } from './import-certificate.ts';
 import { importOwnOpenPgp, type OpenedOpenPgpKey, openOpenPgpKey } from './import-openpgp-keys.ts';
-import { importPartnerKey, lookAtPartnerKey } from './import-partner-key.ts';
+import { importPartnerKey, previewPartnerKey } from './import-partner-key.ts';
 import {
   importSmimeKey,
   type OpenedFile,
@@ -24,7 +24,7 @@ import {
   openPrivateKey,
   refusedKey,
 } from './import-smime-keys.ts';
-import { equipWithBest } from './provision-imported.ts';
+import { assignBestKeys } from './provision-imported.ts';
 
 interface ImportRequest {
   readonly fileName: string;
@@ -32,31 +32,35 @@ interface ImportRequest {
   readonly password: string;
 }
 
-export async function importFile(parts: PortParts, request: ImportRequest, by: Actor): Promise<ImportReport> {
+export async function importFile(
+  deps: ServiceDeps,
+  request: ImportRequest,
+  by: Actor,
+): Promise<ImportReport> {
   try {
-    const opened = await openFile(parts, request);
+    const opened = await openFile(deps, request);
     const entries = [
       ...opened.entries,
-      ...(await importSmime(parts, opened, by)),
-      ...(await importOpenPgp(parts, opened, by)),
+      ...(await importSmime(deps, opened, by)),
+      ...(await importOpenPgp(deps, opened, by)),
     ];
     refuseIfNothing(entries);
     return { entries };
   } catch (error) {
-    throw unavailable(error as Error);
+    throw toRefusal(error as Error);
   } finally {
-    await seen(parts);
+    await awaitReadModels(deps);
   }
 }
 
 /** What `importFile` would find; nothing is recorded. */
-export async function lookAtFile(
-  parts: PortParts,
+export async function previewFile(
+  deps: ServiceDeps,
   request: ImportRequest,
   atMs: number,
 ): Promise<ImportReport> {
-  const opened = await openFile(parts, request).catch((error: Error) => {
-    throw unavailable(error);
+  const opened = await openFile(deps, request).catch((error: Error) => {
+    throw toRefusal(error);
   });
   const entries = [...opened.entries, ...opened.smime.flatMap((file) => file.refused)];
   const ownKey = (name: string): ImportEntry => {
@@ -64,14 +68,14 @@ export async function lookAtFile(
   };
   for (const { name } of opened.smime.flatMap((file) => file.keys)) entries.push(ownKey(name));
   for (const entry of readCertificateBundle(certificatesOf(opened))) {
-    if (entry.ok) entries.push(lookAtCertificate(parts, entry.certificate, atMs));
+    if (entry.ok) entries.push(previewCertificate(deps, entry.certificate, atMs));
     else entries.push(unreadable(`entry ${entry.entry}`, entry.reason));
   }
   for (const { made } of opened.ownOpenPgp) {
-    const { name, about } = await lookAtPartnerKey(parts, made.publicKey, atMs);
+    const { name, about } = await previewPartnerKey(deps, made.publicKey, atMs);
     entries.push({ ...ownKey(name), ...(about ? { about } : {}) });
   }
-  for (const key of opened.partnerKeys) entries.push(await lookAtPartnerKey(parts, key, atMs));
+  for (const key of opened.partnerKeys) entries.push(await previewPartnerKey(deps, key, atMs));
   refuseIfNothing(entries);
   return { entries };
 }
@@ -100,7 +104,7 @@ interface Opened {
 }
 
 /** Rejects with `wrong-password` when the password opens none of the private keys. */
-async function openFile(parts: PortParts, { bytes, password }: ImportRequest): Promise<Opened> {
+async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): Promise<Opened> {
   const opened: Opened = { smime: [], ownOpenPgp: [], partnerKeys: [], certificates: [], entries: [] };
   let closed: unknown = null;
   const attempt = async (name: string, open: () => Promise<void>): Promise<void> => {
@@ -127,11 +131,11 @@ async function openFile(parts: PortParts, { bytes, password }: ImportRequest): P
         return;
       case 'pkcs12':
         return attempt(name, async () => {
-          opened.smime.push(await openPkcs12(parts, part.octets, password));
+          opened.smime.push(await openPkcs12(deps, part.octets, password));
         });
       case 'private-key':
         return attempt(name, async () => {
-          opened.smime.push(await openPrivateKey(parts, part.octets, password));
+          opened.smime.push(await openPrivateKey(deps, part.octets, password));
         });
       case 'openpgp': {
         const { keys, damage } = splitKeys(part.octets);
@@ -145,7 +149,7 @@ async function openFile(parts: PortParts, { bytes, password }: ImportRequest): P
           if (!key.isSecret) opened.partnerKeys.push(key.octets);
           else {
             await attempt('OpenPGP key', async () => {
-              opened.ownOpenPgp.push(await openOpenPgpKey(parts, key, password));
+              opened.ownOpenPgp.push(await openOpenPgpKey(deps, key, password));
             });
           }
         }
@@ -161,14 +165,14 @@ async function openFile(parts: PortParts, { bytes, password }: ImportRequest): P
   return opened;
 }
 
-async function importSmime(parts: PortParts, opened: Opened, by: Actor): Promise<ImportEntry[]> {
+async function importSmime(deps: ServiceDeps, opened: Opened, by: Actor): Promise<ImportEntry[]> {
   const bundle = readCertificateBundle(certificatesOf(opened));
   const certificates = bundle.flatMap((entry) => (entry.ok ? [entry.certificate] : []));
   const entries: ImportEntry[] = opened.smime.flatMap((file) => file.refused);
   const keyIds = new Map<string, string>();
   const people = new Set<string>();
   for (const key of opened.smime.flatMap((file) => file.keys)) {
-    const imported = await importSmimeKey(parts, key, certificates, by);
+    const imported = await importSmimeKey(deps, key, certificates, by);
     entries.push(imported.entry);
     if (imported.keyId) keyIds.set(imported.publicKeySha256, imported.keyId);
     for (const address of imported.people) people.add(address);
@@ -179,40 +183,40 @@ async function importSmime(parts: PortParts, opened: Opened, by: Actor): Promise
     else if (!done.has(entry.certificate.sha256)) {
       done.add(entry.certificate.sha256);
       const { publicKeySha256 } = entry.certificate;
-      const asked = ownKeyFor(parts.models, { addresses: addressesOf(entry.certificate), publicKeySha256 });
-      if (asked) people.add(asked.address);
-      const keyId = keyIds.get(publicKeySha256) ?? asked?.keyId ?? null;
-      entries.push(await importCertificate(parts, entry.certificate, keyId, by, index));
+      const request = ownKeyFor(deps.models, { addresses: addressesOf(entry.certificate), publicKeySha256 });
+      if (request) people.add(request.address);
+      const keyId = keyIds.get(publicKeySha256) ?? request?.keyId ?? null;
+      entries.push(await importCertificate(deps, entry.certificate, keyId, by, index));
     }
   }
-  await equip(parts, people, 'smime', by);
+  await assignKeys(deps, people, 'smime', by);
   return entries;
 }
 
-async function importOpenPgp(parts: PortParts, opened: Opened, by: Actor): Promise<ImportEntry[]> {
+async function importOpenPgp(deps: ServiceDeps, opened: Opened, by: Actor): Promise<ImportEntry[]> {
   const entries: ImportEntry[] = [];
   const people = new Set<string>();
   for (const key of opened.ownOpenPgp) {
-    const imported = await importOwnOpenPgp(parts, key, by);
+    const imported = await importOwnOpenPgp(deps, key, by);
     entries.push(imported.entry);
     for (const address of imported.people) people.add(address);
   }
-  await equip(parts, people, 'openpgp', by);
+  await assignKeys(deps, people, 'openpgp', by);
   for (const [index, key] of opened.partnerKeys.entries()) {
-    entries.push(await importPartnerKey(parts, key, by, index));
+    entries.push(await importPartnerKey(deps, key, by, index));
   }
   return entries;
 }
 
-async function equip(
-  parts: PortParts,
+async function assignKeys(
+  deps: ServiceDeps,
   people: ReadonlySet<string>,
   technology: 'smime' | 'openpgp',
   by: Actor,
 ): Promise<void> {
   if (people.size === 0) return;
-  await seen(parts);
-  for (const address of people) await equipWithBest(parts, address, technology, by);
+  await awaitReadModels(deps);
+  for (const address of people) await assignBestKeys(deps, address, technology, by);
 }
 
 const unreadable = (name: string, note: string): ImportEntry => ({

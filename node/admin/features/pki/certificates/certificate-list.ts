@@ -2,12 +2,12 @@
  * One page of all certificates and keys. What is asked for is found in the read models' own facts; only the rows that are
  * shown are judged, so a page costs nearly the same with a hundred certificates and with a hundred thousand.
  */
-import { type PortParts, page } from '#node/admin/server/api/service-deps.ts';
+import { paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowParts } from './certificate-rows.ts';
-import type { CertificateRow, CertificatesPort } from './certificates-types.ts';
+import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowDeps } from './certificate-rows.ts';
+import type { CertificateRow, CertificatesService } from './certificates-types.ts';
 import { ownAuthorities } from './known-certificates.ts';
 
 /** With what it can be sorted by. */
@@ -18,10 +18,10 @@ type Entry = { readonly address: string; readonly notAfterMs: number | null } & 
 );
 
 export async function listCertificates(
-  { models }: PortParts,
-  request: Parameters<CertificatesPort['list']>[0],
-  parts: RowParts,
-): ReturnType<CertificatesPort['list']> {
+  { models }: ServiceDeps,
+  request: Parameters<CertificatesService['list']>[0],
+  deps: RowDeps,
+): ReturnType<CertificatesService['list']> {
   const { kind, technology } = request;
   const finds = finder(request.search);
   const found = new LastFound(request.order ? Infinity : (request.page + 1) * request.pageRows);
@@ -52,8 +52,8 @@ export async function listCertificates(
       if (finds(person?.name ?? '', [address], fingerprint)) found.push({ ownKey, address, notAfterMs });
     }
   }
-  const { rows } = page(found.newestFirst(), request);
-  return { rows: await Promise.all(rows.map((entry) => rowOf(entry, parts))), total: found.total };
+  const { rows } = paginate(found.newestFirst(), request);
+  return { rows: await Promise.all(rows.map((entry) => rowOf(entry, deps))), total: found.total };
 }
 
 /** The page shows the newest: of a hundred thousand that are found, no others are kept. */
@@ -77,9 +77,9 @@ class LastFound {
   }
 }
 
-function rowOf(entry: Entry, parts: RowParts): Promise<CertificateRow> {
-  if ('certificate' in entry) return certificateRow(entry.certificate, parts);
-  return 'partnerKey' in entry ? partnerKeyRow(entry.partnerKey, parts) : ownKeyRow(entry.ownKey, parts);
+function rowOf(entry: Entry, deps: RowDeps): Promise<CertificateRow> {
+  if ('certificate' in entry) return certificateRow(entry.certificate, deps);
+  return 'partnerKey' in entry ? partnerKeyRow(entry.partnerKey, deps) : ownKeyRow(entry.ownKey, deps);
 }
 
 type Finds = (name: string, addresses: readonly string[], fingerprint: string, issuer?: string) => boolean;

@@ -9,7 +9,7 @@ import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { CertificateRow } from './certificates-types.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 
-export interface RowParts {
+export interface RowDeps {
   readonly judge: CertificateJudge;
   readonly nowMs: number;
   readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
@@ -18,7 +18,7 @@ export interface RowParts {
   /** Ids of those that came with mail and wait for an operator's word, behind another one that is in use. */
   readonly undecided: ReadonlySet<string>;
   /** How long a row waits for the servers of its CA; then it says that it is being checked. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
   /** Of a past moment: no authority is asked. */
   readonly isPast?: boolean;
 }
@@ -30,13 +30,13 @@ export function kindOf({ facts, origin }: KnownCertificate): CertificateRow['kin
 
 export async function certificateRow(
   known: KnownCertificate,
-  { judge, nowMs, isTrustedAuthority, isListed, undecided, patienceMs, isPast }: RowParts,
+  { judge, nowMs, isTrustedAuthority, isListed, undecided, timeoutMs, isPast }: RowDeps,
 ): Promise<CertificateRow> {
   const { facts, status, trust, origin } = known;
   const isAuthority = facts.usages.includes('ca');
   const inTime = nowMs >= facts.notBefore && nowMs <= facts.notAfter;
   const isToJudge = !isAuthority && trust !== 'distrusted' && status !== 'revoked' && inTime;
-  const word = isToJudge ? await soon(wordOf(known, judge), patienceMs) : null;
+  const word = isToJudge ? await soon(wordOf(known, judge), timeoutMs) : null;
   const revoked = status === 'revoked' || word === 'revoked';
   // An operator's word counts until the CA contradicts.
   const isGood = origin === 'directory' ? isListed(known) : word === 'good';
@@ -75,10 +75,10 @@ async function wordOf(
 }
 
 /** Null when it takes longer. */
-async function soon<T>(answer: Promise<T>, patienceMs: number | undefined): Promise<T | null> {
-  if (patienceMs === undefined) return answer;
+async function soon<T>(answer: Promise<T>, timeoutMs: number | undefined): Promise<T | null> {
+  if (timeoutMs === undefined) return answer;
   const { promise, resolve } = Promise.withResolvers<null>();
-  const timer = setTimeout(() => resolve(null), patienceMs);
+  const timer = setTimeout(() => resolve(null), timeoutMs);
   return Promise.race([answer, promise]).finally(() => clearTimeout(timer));
 }
 
@@ -100,7 +100,7 @@ function algorithmText(type: string | undefined, details: KeyDetails | undefined
   return type?.replace(/^ml-.*/, (name) => name.toUpperCase()) ?? 'unknown';
 }
 
-export async function partnerKeyRow(key: KnownPartnerKey, { nowMs }: RowParts): Promise<CertificateRow> {
+export async function partnerKeyRow(key: KnownPartnerKey, { nowMs }: RowDeps): Promise<CertificateRow> {
   const { describeKey } = await openPgpKeys();
   const description = await describeKey(fromBase64Url(key.facts.publicKey), nowMs);
   const revoked = key.status === 'revoked' || description.status === 'revoked';
@@ -125,7 +125,7 @@ export async function partnerKeyRow(key: KnownPartnerKey, { nowMs }: RowParts): 
 }
 
 /** One of our OpenPGP keys; our S/MIME keys show by their certificates. */
-export async function ownKeyRow(key: OwnKey, { nowMs }: RowParts): Promise<CertificateRow> {
+export async function ownKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<CertificateRow> {
   const { describeKey } = await openPgpKeys();
   const description = await describeKey(fromBase64Url(key.facts.publicKey), nowMs);
   return {

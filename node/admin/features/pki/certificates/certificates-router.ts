@@ -17,11 +17,11 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
-import type { CertificatesPort, ExportedFile } from './certificates-types.ts';
+import type { CertificatesService, ExportedFile } from './certificates-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly certificates: CertificatesPort;
+  interface AdminServices {
+    readonly certificates: CertificatesService;
   }
 }
 
@@ -44,7 +44,7 @@ const asBase64 = (file: ExportedFile) => ({
   base64: Buffer.from(file.bytes).toString('base64'),
 });
 
-export const certificatesProcedures = router({
+export const certificatesRouter = router({
   list: read({
     access: 'certificates',
     alsoIn: ['authorities', 'private-keys'],
@@ -59,7 +59,7 @@ export const certificatesProcedures = router({
         technology: z.enum(['smime', 'openpgp']).nullable().default(null),
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.certificates.list(input)),
+    .query(({ ctx, input }) => ctx.services.certificates.list(input)),
 
   get: read({
     access: 'certificates',
@@ -70,7 +70,7 @@ export const certificatesProcedures = router({
   })
     .input(z.strictObject({ id }))
     .query(async ({ ctx, input }) => {
-      const found = await ctx.ports.certificates.get(input.id);
+      const found = await ctx.services.certificates.get(input.id);
       if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such certificate or key' });
       return found;
     }),
@@ -79,7 +79,7 @@ export const certificatesProcedures = router({
   look: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', storesResponse: true })
     .input(file)
     .mutation(({ ctx, input: { fileName, base64, password } }) => {
-      return ctx.ports.certificates.look({ fileName, bytes: Buffer.from(base64, 'base64'), password });
+      return ctx.services.certificates.look({ fileName, bytes: Buffer.from(base64, 'base64'), password });
     }),
 
   import: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', storesResponse: true })
@@ -87,7 +87,7 @@ export const certificatesProcedures = router({
     .mutation(({ ctx, input }) => {
       const bytes = Buffer.from(input.base64, 'base64');
       const { fileName, password } = input;
-      return ctx.ports.certificates.import({ fileName, bytes, password }, actorOf(ctx, input.reason));
+      return ctx.services.certificates.import({ fileName, bytes, password }, actorOf(ctx, input.reason));
     }),
 
   /** Public parts only. */
@@ -99,7 +99,7 @@ export const certificatesProcedures = router({
     discloses: dataExport('id', 'format'),
   })
     .input(z.strictObject({ id, format: z.enum(['pem', 'der', 'p7b', 'openpgp-armored', 'openpgp-binary']) }))
-    .query(async ({ ctx, input }) => asBase64(await ctx.ports.certificates.export(input))),
+    .query(async ({ ctx, input }) => asBase64(await ctx.services.certificates.export(input))),
 
   exportMany: read({
     access: 'certificates',
@@ -110,7 +110,7 @@ export const certificatesProcedures = router({
     .input(
       z.strictObject({ search: z.string().trim().max(320).default(''), kind: z.enum(['own', 'partner']) }),
     )
-    .query(async ({ ctx, input }) => asBase64(await ctx.ports.certificates.exportMany(input))),
+    .query(async ({ ctx, input }) => asBase64(await ctx.services.certificates.exportMany(input))),
 
   /** A private key leaves: with a reason, and recorded. Without a password the consent is asked for that it may need. */
   exportPrivate: change({
@@ -129,7 +129,7 @@ export const certificatesProcedures = router({
     )
     .mutation(async ({ ctx, input }) =>
       asBase64(
-        await ctx.ports.certificates.exportPrivate(
+        await ctx.services.certificates.exportPrivate(
           { id: input.id, password: input.password },
           actorOf(ctx, input.reason),
         ),
@@ -142,7 +142,7 @@ export const certificatesProcedures = router({
         ...pageInput('address'),
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.certificates.conflicts(input)),
+    .query(({ ctx, input }) => ctx.services.certificates.conflicts(input)),
 
   endings: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
@@ -153,19 +153,19 @@ export const certificatesProcedures = router({
         routine: z.boolean().default(true),
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.certificates.endings(input)),
+    .query(({ ctx, input }) => ctx.services.certificates.endings(input)),
 
   ownerNotices: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.certificates.ownerNotices(),
+    ({ ctx }) => ctx.services.certificates.ownerNotices(),
   ),
 
   chooseOwnerNotices: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ wanted: z.boolean(), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.certificates.chooseOwnerNotices)),
+    .mutation(forwardTo((services) => services.certificates.chooseOwnerNotices)),
 
   recoverable: read({ access: 'private-keys', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ address: line(320).min(3) }))
-    .query(({ ctx, input }) => ctx.ports.certificates.recoverable(input)),
+    .query(({ ctx, input }) => ctx.services.certificates.recoverable(input)),
 
   recover: change({
     access: 'private-keys',
@@ -182,7 +182,7 @@ export const certificatesProcedures = router({
       }),
     )
     .mutation(async ({ ctx, input: { reason: why, ...request } }) =>
-      asBase64(await ctx.ports.certificates.recover(request, actorOf(ctx, why))),
+      asBase64(await ctx.services.certificates.recover(request, actorOf(ctx, why))),
     ),
 
   setTrust: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
@@ -194,7 +194,7 @@ export const certificatesProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.certificates.setTrust)),
+    .mutation(forwardTo((services) => services.certificates.setTrust)),
 
   revoke: change({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
     .input(
@@ -211,12 +211,12 @@ export const certificatesProcedures = router({
       }),
     )
     .mutation(({ ctx, input }) =>
-      ctx.ports.certificates.revoke({ id: input.id, reason: input.why }, actorOf(ctx, input.reason)),
+      ctx.services.certificates.revoke({ id: input.id, reason: input.why }, actorOf(ctx, input.reason)),
     ),
 
   renewKey: change({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ id, reason }))
-    .mutation(forwardTo((ports) => ports.certificates.renewKey)),
+    .mutation(forwardTo((services) => services.certificates.renewKey)),
 
   /** A change: it is recorded who has it. */
   exportRevocation: change({
@@ -227,7 +227,9 @@ export const certificatesProcedures = router({
   })
     .input(z.strictObject({ id, reason }))
     .mutation(async ({ ctx, input }) =>
-      asBase64(await ctx.ports.certificates.exportRevocation({ id: input.id }, actorOf(ctx, input.reason))),
+      asBase64(
+        await ctx.services.certificates.exportRevocation({ id: input.id }, actorOf(ctx, input.reason)),
+      ),
     ),
 
   chooseProfile: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
@@ -243,19 +245,19 @@ export const certificatesProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.certificates.chooseProfile)),
+    .mutation(forwardTo((services) => services.certificates.chooseProfile)),
 
   assign: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, to: line(320).min(3), reason }))
-    .mutation(forwardTo((ports) => ports.certificates.assign)),
+    .mutation(forwardTo((services) => services.certificates.assign)),
 
   unassign: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, to: line(320).min(3), reason }))
-    .mutation(forwardTo((ports) => ports.certificates.unassign)),
+    .mutation(forwardTo((services) => services.certificates.unassign)),
 
   chooseTagMark: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain: line(255).min(3), mark: z.enum(TAG_MARKS), reason }))
-    .mutation(forwardTo((ports) => ports.certificates.chooseTagMark)),
+    .mutation(forwardTo((services) => services.certificates.chooseTagMark)),
 
   createKeys: change({
     access: 'certificates',
@@ -270,5 +272,5 @@ export const certificatesProcedures = router({
         reason: optionalReason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.certificates.createKeys)),
+    .mutation(forwardTo((services) => services.certificates.createKeys)),
 });

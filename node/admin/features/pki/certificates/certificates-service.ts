@@ -10,15 +10,15 @@ import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
+  awaitReadModels,
   clockOf,
   matches,
   metaOf,
-  type PortParts,
-  page,
+  paginate,
   perform,
   refusal,
-  seen,
-  unavailable,
+  type ServiceDeps,
+  toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { endingsOf, isRoutine } from '#node/pki/ca/expiries.ts';
@@ -27,17 +27,17 @@ import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
 import { exportFile } from './certificate-export.ts';
-import { importFile, lookAtFile } from './certificate-import.ts';
+import { importFile, previewFile } from './certificate-import.ts';
 import { listCertificates } from './certificate-list.ts';
 import {
   certificateRow,
   chainOf,
   ownKeyRow,
   partnerKeyRow,
-  type RowParts,
+  type RowDeps,
   serialAndSubject,
 } from './certificate-rows.ts';
-import type { CertificateDetail, CertificateRow, CertificatesPort } from './certificates-types.ts';
+import type { CertificateDetail, CertificateRow, CertificatesService } from './certificates-types.ts';
 import { listConflicts } from './conflicts.ts';
 import { createKeys } from './create-keys.ts';
 import { exportMany } from './export-many.ts';
@@ -53,98 +53,98 @@ import { revokeOpenPgp } from './revoke-openpgp.ts';
 import { trustCertificate } from './trust-certificate.ts';
 import { trustPartnerKey } from './trust-partner-key.ts';
 
-const LIST_PATIENCE_MS = 400; // Somebody types: what takes longer is told by the next look.
+const LIST_TIMEOUT_MS = 400; // Somebody types: what takes longer is told by the next look.
 
-export interface CertificatesParts extends PortParts {
+export interface CertificatesDeps extends ServiceDeps {
   readonly judge: CertificateJudge;
   readonly authority: CertificateAuthority;
 }
 
-export function certificatesPort(parts: CertificatesParts): CertificatesPort {
-  const { models } = parts;
-  const rowParts = (): RowParts => {
-    const nowMs = clockOf(parts);
+export function certificatesService(deps: CertificatesDeps): CertificatesService {
+  const { models } = deps;
+  const rowParts = (): RowDeps => {
+    const nowMs = clockOf(deps);
     const undecided = new Set(undecidedKeys(models, nowMs).map(({ id }) => id));
     const isTrusted = (authority: KnownCertificate): boolean => isTrustedAuthority(models, authority);
     const isListed = ({ facts }: KnownCertificate): boolean =>
-      facts.addresses.some((one) =>
-        models.clientCertificates.of(one, models.directory).includes(facts.sha256),
+      facts.addresses.some((item) =>
+        models.clientCertificates.of(item, models.directory).includes(facts.sha256),
       );
     return {
-      judge: parts.judge,
+      judge: deps.judge,
       nowMs,
       isTrustedAuthority: isTrusted,
       isListed,
       undecided,
-      isPast: parts.past !== undefined,
+      isPast: deps.past !== undefined,
     };
   };
   return {
-    list: (request) => listCertificates(parts, request, { ...rowParts(), patienceMs: LIST_PATIENCE_MS }),
-    get: (id) => detailOf(parts, id, rowParts()),
-    look: (request) => lookAtFile(parts, request, clockOf(parts)),
-    import: (request, by) => importFile(parts, request, by),
-    export: (request) => exportFile(parts, request),
-    exportMany: (request) => exportMany(parts, request, clockOf(parts)),
-    exportPrivate: (request, by) => exportPrivateKey(parts, request, by),
-    conflicts: (request) => listConflicts(parts, request, { ...rowParts(), patienceMs: LIST_PATIENCE_MS }),
+    list: (request) => listCertificates(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
+    get: (id) => detailOf(deps, id, rowParts()),
+    look: (request) => previewFile(deps, request, clockOf(deps)),
+    import: (request, by) => importFile(deps, request, by),
+    export: (request) => exportFile(deps, request),
+    exportMany: (request) => exportMany(deps, request, clockOf(deps)),
+    exportPrivate: (request, by) => exportPrivateKey(deps, request, by),
+    conflicts: (request) => listConflicts(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
     async endings({ days, whose, routine, search, ...request }) {
-      const nowMs = clockOf(parts);
+      const nowMs = clockOf(deps);
       const untilMs = nowMs + days * DAY_MS;
-      const rows = endingsOf(parts, nowMs, untilMs).filter(
+      const rows = endingsOf(deps, nowMs, untilMs).filter(
         ({ what, name, endsAtMs }) =>
           endsAtMs <= untilMs &&
           (routine || !isRoutine({ what, endsAtMs }, nowMs)) &&
-          !(parts.past && what === 'server-file') && // The file is today's.
+          !(deps.past && what === 'server-file') && // The file is today's.
           (whose === 'all' || what.startsWith('partner-') === (whose === 'partners')) &&
           matches(search, name),
       );
-      return page(rows, request);
+      return paginate(rows, request);
     },
     async ownerNotices() {
-      const { wanted } = foldStream(ownerNoticeDecider, await parts.ledger.readStream(OWNER_NOTICE_STREAM));
+      const { wanted } = foldStream(ownerNoticeDecider, await deps.ledger.readStream(OWNER_NOTICE_STREAM));
       return { wanted };
     },
     async chooseOwnerNotices({ wanted }, by) {
       const command = { type: 'ChooseOwnerNotices' as const, wanted, at: by.atMs };
-      await perform(parts, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, by);
+      await perform(deps, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, by);
     },
     async recoverable({ address }) {
-      return (await recoverableKeys(parts, addressOf(address))).map(({ row }) => row);
+      return (await recoverableKeys(deps, addressOf(address))).map(({ row }) => row);
     },
-    recover: (request, by) => recoverKeys(parts, request, by),
+    recover: (request, by) => recoverKeys(deps, request, by),
     async setTrust({ id, trust, publicly = false }, by) {
       const known = models.certificates.get(fingerprintOf(id));
-      if (known) return trustCertificate(parts, known, trust, by);
+      if (known) return trustCertificate(deps, known, trust, by);
       const key = models.partnerKeys.get(fingerprintOf(id));
       if (!key) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
-      await trustPartnerKey(parts, key, { trust, publicly }, by);
+      await trustPartnerKey(deps, key, { trust, publicly }, by);
     },
     async revoke({ id, reason }, by) {
       if (models.certificates.get(fingerprintOf(id))) {
-        await mustNotIssueNow(parts, fingerprintOf(id));
-        const done = await parts.authority
+        await mustNotIssueNow(deps, fingerprintOf(id));
+        const done = await deps.authority
           .revoke(fingerprintOf(id), reason, metaOf(by))
           .catch((error: Error) => {
-            throw unavailable(error);
+            throw toRefusal(error);
           });
         if (done.kind === 'refused') throw refusal(done.refusal);
-        return seen(parts);
+        return awaitReadModels(deps);
       }
-      return revokeOpenPgp(parts, fingerprintOf(id), reason, by);
+      return revokeOpenPgp(deps, fingerprintOf(id), reason, by);
     },
-    renewKey: ({ id }, by) => renewOwnKey(parts, fingerprintOf(id), by),
-    exportRevocation: ({ id }, by) => exportRevocation(parts, fingerprintOf(id), by),
-    chooseProfile: (request, by) => chooseProfile(parts, request, by),
-    assign: (request, by) => assignKey(parts, { ...request, type: 'AssignKey' }, by),
-    unassign: (request, by) => assignKey(parts, { ...request, type: 'UnassignKey' }, by),
-    chooseTagMark: (request, by) => chooseTagMark(parts, request, by),
-    createKeys: (request, by) => createKeys(parts, request, by),
+    renewKey: ({ id }, by) => renewOwnKey(deps, fingerprintOf(id), by),
+    exportRevocation: ({ id }, by) => exportRevocation(deps, fingerprintOf(id), by),
+    chooseProfile: (request, by) => chooseProfile(deps, request, by),
+    assign: (request, by) => assignKey(deps, { ...request, type: 'AssignKey' }, by),
+    unassign: (request, by) => assignKey(deps, { ...request, type: 'UnassignKey' }, by),
+    chooseTagMark: (request, by) => chooseTagMark(deps, request, by),
+    createKeys: (request, by) => createKeys(deps, request, by),
   };
 }
 
 /** What an authority issues after its revocation nobody would believe. */
-async function mustNotIssueNow({ models, ledger }: CertificatesParts, sha256: string): Promise<void> {
+async function mustNotIssueNow({ models, ledger }: CertificatesDeps, sha256: string): Promise<void> {
   const authority = [...models.authorities.authorities()].find(({ facts }) => facts.sha256 === sha256);
   if (!authority) return;
   const { people, servers } = (await readIssuing({ ledger })).state;
@@ -160,16 +160,16 @@ const OF_OWN_OPENPGP = ['openpgp-secret', 'openpgp-revocation'] as const;
 const fingerprintOf = (id: string): string => id.slice(id.indexOf('/') + 1);
 
 async function detailOf(
-  parts: CertificatesParts,
+  deps: CertificatesDeps,
   id: string,
-  rowParts: RowParts,
+  rowParts: RowDeps,
 ): Promise<CertificateDetail | null> {
-  const { models } = parts;
+  const { models } = deps;
   const known = findCertificate(models, fingerprintOf(id));
   if (known) {
     const row = await certificateRow(known, rowParts);
     const keyIds = known.facts.keyId === null ? [] : [known.facts.keyId];
-    const history = await historyOf(parts, [certificateStream(known.facts.sha256), ...streamsOfKeys(keyIds)]);
+    const history = await historyOf(deps, [certificateStream(known.facts.sha256), ...streamsOfKeys(keyIds)]);
     return {
       ...row,
       ...serialAndSubject(known),
@@ -208,11 +208,11 @@ async function detailOf(
     exports: ['openpgp-armored', 'openpgp-binary', ...(own ? OF_OWN_OPENPGP : [])],
     abilities: [],
     reach: reachOf(models, row.id, row.addresses),
-    history: await historyOf(parts, streams),
+    history: await historyOf(deps, streams),
   };
 }
 
-function problemsOf(row: CertificateRow, { nowMs, undecided }: RowParts): string[] {
+function problemsOf(row: CertificateRow, { nowMs, undecided }: RowDeps): string[] {
   if (row.usable) return [];
   if (row.revoked) return ['revoked'];
   if (row.notAfterMs !== null && nowMs > row.notAfterMs) return ['expired'];
@@ -226,10 +226,10 @@ const streamsOfKeys = (keyIds: readonly string[]): string[] =>
   keyIds.flatMap((keyId) => [keyStream(keyId), exportStream(keyId)]);
 
 async function historyOf(
-  parts: PortParts,
+  deps: ServiceDeps,
   streams: readonly string[],
 ): Promise<CertificateDetail['history']> {
-  const events = (await Promise.all(streams.map((stream) => parts.ledger.readStream(stream)))).flat();
+  const events = (await Promise.all(streams.map((stream) => deps.ledger.readStream(stream)))).flat();
   return events
     .sort((a, b) => Number(a.position - b.position))
     .map(({ position, kind, atMs, actor, reason }) => ({

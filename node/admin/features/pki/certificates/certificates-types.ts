@@ -163,7 +163,7 @@ export interface ExportedFile {
   readonly bytes: Uint8Array;
 }
 
-export interface CertificatesPort {
+export interface CertificatesService {
   list(
     request: PageRequest & {
       kind: CertificateRow['kind'] | null;

@@ -7,43 +7,49 @@ import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  metaOf,
+  refusal,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { openPgpEquipment } from './lazy-openpgp.ts';
+import { openPgpProvisioning } from './lazy-openpgp.ts';
 
 /** `address`: or a domain of ours. `isAnew`: a certificate also where there is a good one. */
 export async function createKeys(
-  parts: PortParts & { readonly authority: CertificateAuthority },
+  deps: ServiceDeps & { readonly authority: CertificateAuthority },
   request: { address: string; technology: 'smime' | 'openpgp'; isAnew?: boolean },
   by: Actor,
 ): Promise<string[]> {
   const wholeDomain = canonicalDomain(request.address.replace(/^@/, ''));
   const address = wholeDomain === null ? addressOf(request.address) : domainKeysAddress(wholeDomain);
-  const domain = parts.models.people.domainOf(address);
+  const domain = deps.models.people.domainOf(address);
   if (!domain)
     throw new AdminRefusal('not-allowed', 'This address or domain is in none of our mail domains.');
-  const name = parts.models.people.person(address)?.name ?? wholeDomain ?? '';
+  const name = deps.models.people.person(address)?.name ?? wholeDomain ?? '';
   const meta = { ...metaOf(by), requestId: randomUUID() };
   const anew = { before: by.atMs, keepKeys: false };
   let ids: string[];
   try {
     if (request.technology === 'openpgp') {
-      const { equipOpenPgp } = await openPgpEquipment();
+      const { equipOpenPgp } = await openPgpProvisioning();
       const { language } = domain.settings;
-      const done = await equipOpenPgp(parts, { address, name, language }, meta);
+      const done = await equipOpenPgp(deps, { address, name, language }, meta);
       if (done.kind === 'refused') throw refusal(done.refusal);
       ids = [`openpgp/${done.fingerprint}`];
     } else {
-      const done = await parts.authority.enrol({ address, name, ...(request.isAnew && { anew }) }, meta);
+      const done = await deps.authority.enrol({ address, name, ...(request.isAnew && { anew }) }, meta);
       if (done.kind === 'refused') throw refusal(done.refusal);
       const { signature, encryption } = done.smime;
       // Of a domain, whose keys open first of all, that one comes first.
       const both = wholeDomain === null ? [signature, encryption] : [encryption, signature];
       ids = [...new Set(both.map(({ certificate }) => `smime/${certificate}`))];
     }
-    await seen(parts);
+    await awaitReadModels(deps);
   } catch (error) {
-    throw unavailable(error as Error);
+    throw toRefusal(error as Error);
   }
   return ids;
 }

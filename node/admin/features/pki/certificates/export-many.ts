@@ -5,18 +5,18 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { kindOf } from './certificate-rows.ts';
-import type { CertificatesPort, ExportedFile } from './certificates-types.ts';
+import type { CertificatesService, ExportedFile } from './certificates-types.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
 
 const KEYS_MAX = 5_000; // Some 10 MB; an answer to the page is no larger.
 
 export async function exportMany(
-  { models }: PortParts,
-  { search, kind }: Parameters<CertificatesPort['exportMany']>[0],
+  { models }: ServiceDeps,
+  { search, kind }: Parameters<CertificatesService['exportMany']>[0],
   nowMs: number,
 ): Promise<ExportedFile> {
   const wanted = search.toLowerCase().replace(/^@/, '');

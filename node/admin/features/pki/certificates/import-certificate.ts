@@ -6,7 +6,7 @@ import {
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -16,7 +16,7 @@ import { AUTHORITY_WITH_ADDRESS, NO_ADDRESS, UNTRUSTED_AUTHORITY } from './impor
 import { isTrustedAuthority } from './known-certificates.ts';
 
 export async function importCertificate(
-  parts: PortParts,
+  deps: ServiceDeps,
   certificate: X509Certificate,
   keyId: string | null,
   by: Actor,
@@ -24,35 +24,33 @@ export async function importCertificate(
 ): Promise<ImportEntry> {
   const facts = factsOfCertificate(certificate, keyId);
   const base = entryOf(facts);
-  const known = parts.models.certificates.get(facts.sha256);
+  const known = deps.models.certificates.get(facts.sha256);
   if (known) {
-    const { outcome, note } = await vouchFor(parts, known, by, index);
+    const { outcome, note } = await vouchFor(deps, known, by, index);
     return { ...base, outcome, note };
   }
   const command = {
     type: 'ImportCertificate' as const,
     ...facts,
     origin: 'operator' as const,
-    keyKnownFor: parts.models.certificates.addressesOfKey(facts.publicKeySha256),
+    keyKnownFor: deps.models.certificates.addressesOfKey(facts.publicKeySha256),
     at: by.atMs,
   };
   const meta = { ...metaOf(by), requestId: `${by.requestId}|${index}` };
-  const done = await execute(
-    parts.ledger,
-    certificateDecider,
-    certificateStream(facts.sha256),
-    command,
-    meta,
-  );
+  const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
   if (done.kind === 'refused') return { ...base, outcome: 'refused', note: refusal(done.refusal).message };
-  return { ...base, outcome: 'imported', note: noteOn(parts, facts, by.atMs) };
+  return { ...base, outcome: 'imported', note: noteOn(deps, facts, by.atMs) };
 }
 
 /** What it is, for an operator who has not decided yet. */
-export function lookAtCertificate(parts: PortParts, certificate: X509Certificate, atMs: number): ImportEntry {
+export function previewCertificate(
+  deps: ServiceDeps,
+  certificate: X509Certificate,
+  atMs: number,
+): ImportEntry {
   const facts = factsOfCertificate(certificate, null);
-  const outcome = parts.models.certificates.get(facts.sha256) ? 'already-known' : 'new';
-  return { ...entryOf(facts), outcome, note: noteOn(parts, facts, atMs) };
+  const outcome = deps.models.certificates.get(facts.sha256) ? 'already-known' : 'new';
+  return { ...entryOf(facts), outcome, note: noteOn(deps, facts, atMs) };
 }
 
 function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | 'note'> {
@@ -67,7 +65,7 @@ function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | 'note'>
 
 /** The operator's word for a certificate that came by mail before; one that an operator distrusts stays so. */
 async function vouchFor(
-  parts: PortParts,
+  deps: ServiceDeps,
   { facts, status, trust, origin }: KnownCertificate,
   by: Actor,
   index: number,
@@ -77,22 +75,16 @@ async function vouchFor(
   if (trust === 'distrusted')
     return { outcome, note: 'It is distrusted: trust it, if it is to be used again.' };
   if (trust === 'trusted' || by.atMs > facts.notAfter) return { outcome, note: '' };
-  if (facts.usages.includes('ca')) return { outcome, note: noteOn(parts, facts, by.atMs) };
+  if (facts.usages.includes('ca')) return { outcome, note: noteOn(deps, facts, by.atMs) };
   const meta = { ...metaOf(by), requestId: `${by.requestId}|${index}` };
   const command = { type: 'TrustCertificate' as const, at: by.atMs };
-  const done = await execute(
-    parts.ledger,
-    certificateDecider,
-    certificateStream(facts.sha256),
-    command,
-    meta,
-  );
+  const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
   if (done.kind === 'refused') return { outcome, note: refusal(done.refusal).message };
   const source = origin === 'directory' ? 'a directory' : 'a mail';
   return { outcome: 'imported', note: `It was known from ${source}; it is trusted from now on.` };
 }
 
-function noteOn({ models }: PortParts, facts: CertificateFacts, atMs: number): string {
+function noteOn({ models }: ServiceDeps, facts: CertificateFacts, atMs: number): string {
   const { notAfter, addresses, usages, keyId } = facts;
   if (keyId !== null) return ''; // What one of ours is for stands at its private key.
   if (usages.includes('ca')) {

@@ -2,7 +2,7 @@
 import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
 
 /** The day in UTC, as all times of the command line are. */
-export const dateText = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
+export const formatDate = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
 /** What one of our OpenPGP keys is good for, where that is not everything. */
 export function ownKeyNote({ sign, encrypt }: KeyAbilities): string {
@@ -27,7 +27,7 @@ function whyNot(usage: 'sign' | 'encrypt', ability: Ability): string {
   if (ability.can) return '';
   switch (ability.why) {
     case 'ended':
-      return `Its part for ${part} ended on ${dateText(ability.atMs)}.`;
+      return `Its part for ${part} ended on ${formatDate(ability.atMs)}.`;
     case 'weak':
       return `Its part for ${part} is ${ability.algorithm}, which is not used for new mail any more.`;
     case 'elsewhere':

@@ -1,7 +1,7 @@
 /** OpenPGP keys of a file, private and public ones, each judged alone. */
 
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
 import type { OneKey } from '#node/formats/crypto/openpgp/split-keys.ts';
 import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
@@ -19,7 +19,7 @@ export interface OpenedOpenPgpKey {
 }
 
 export async function openOpenPgpKey(
-  { keys }: PortParts,
+  { keys }: ServiceDeps,
   { octets: secretKey }: OneKey,
   passphrase: string,
 ): Promise<OpenedOpenPgpKey> {
@@ -28,7 +28,7 @@ export async function openOpenPgpKey(
 }
 
 export async function importOwnOpenPgp(
-  parts: PortParts,
+  deps: ServiceDeps,
   { secretKey, passphrase, made }: OpenedOpenPgpKey,
   by: Actor,
 ): Promise<{ entry: ImportEntry; people: string[] }> {
@@ -42,7 +42,7 @@ export async function importOwnOpenPgp(
       'It names no mail address: add a user id with the address of its owner, and import it again.',
     );
   }
-  const ours = key.addresses.filter((address) => parts.models.people.domainOf(address) !== null);
+  const ours = key.addresses.filter((address) => deps.models.people.domainOf(address) !== null);
   const others = key.addresses.filter((address) => !ours.includes(address));
   if (ours.length === 0) return refused(notOurs(others));
   const abilities = await abilitiesOfOwnKey(made.publicKey, made.secretParts, by.atMs);
@@ -55,13 +55,13 @@ export async function importOwnOpenPgp(
     publicKey: made.publicKey,
     fingerprint: made.fingerprint,
     secretParts: made.secretParts,
-    seal: (destination: Destination) => parts.keys.importOpenPgp({ secretKey, passphrase, ...destination }),
+    seal: (destination: Destination) => deps.keys.importOpenPgp({ secretKey, passphrase, ...destination }),
   } as const;
   const people: string[] = [];
   const notes: string[] = [];
   let isNew = false;
   for (const address of ours) {
-    const recorded = await recordOwnKey(parts, source, address, by);
+    const recorded = await recordOwnKey(deps, source, address, by);
     if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
     else people.push(address);
     isNew ||= recorded.isNew;

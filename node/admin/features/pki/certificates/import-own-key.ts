@@ -18,7 +18,7 @@ import {
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -55,15 +55,15 @@ export function newDestination(): Destination & { readonly keyId: string } {
 }
 
 export async function recordOwnKey(
-  parts: PortParts,
+  deps: ServiceDeps,
   source: OwnKeySource,
   address: string,
   by: Actor,
 ): Promise<Recorded> {
-  const problem = await ensurePerson(parts, address, by);
+  const problem = await ensurePerson(deps, address, by);
   if (problem) return { keyId: null, isNew: false, problem };
   const publicKey = toBase64Url(source.publicKey);
-  const known = parts.models.ownKeys
+  const known = deps.models.ownKeys
     .ofAddress(addressKey(address))
     // An OpenPGP key stays the same when it is prolonged or certified.
     .filter(({ facts }) =>
@@ -94,12 +94,12 @@ export async function recordOwnKey(
     at: by.atMs,
   };
   const meta = { ...metaOf(by), requestId: `${by.requestId}|key|${keyId}` };
-  const done = await execute(parts.ledger, keyRecordDecider, keyStream(keyId), command, meta);
+  const done = await execute(deps.ledger, keyRecordDecider, keyStream(keyId), command, meta);
   if (done.kind === 'refused') throw refusal(done.refusal);
   if (active) {
     const retire = { type: 'RetireKey', at: by.atMs } as const;
     const own = { ...meta, requestId: `${meta.requestId}|retire` };
-    await execute(parts.ledger, keyRecordDecider, keyStream(active.facts.keyId), retire, own);
+    await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retire, own);
   }
   return { keyId, isNew: true, problem: null };
 }
@@ -117,14 +117,14 @@ function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts
 }
 
 /** Null when the address is (now) an enrolled person of ours; else why not. */
-async function ensurePerson(parts: PortParts, address: string, by: Actor): Promise<string | null> {
-  const domain = parts.models.people.domainOf(address);
+async function ensurePerson(deps: ServiceDeps, address: string, by: Actor): Promise<string | null> {
+  const domain = deps.models.people.domainOf(address);
   if (!domain) return notOurs([address]);
   const key = addressKey(address);
   const { language } = domain.settings;
   const command: PersonCommand = { type: 'EnrolPerson', address: key, name: '', language, at: by.atMs };
   const meta = { ...metaOf(by), requestId: `${by.requestId}|person|${key}` };
-  const done = await execute(parts.ledger, personDecider, personStream(key), command, meta);
+  const done = await execute(deps.ledger, personDecider, personStream(key), command, meta);
   return done.kind === 'refused' ? refusal(done.refusal).message : null;
 }
 

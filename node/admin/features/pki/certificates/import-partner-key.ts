@@ -2,7 +2,7 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
@@ -14,15 +14,15 @@ import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts
 
 /** `brought`: one transferable public key, or a revocation. */
 export async function importPartnerKey(
-  parts: PortParts,
+  deps: ServiceDeps,
   brought: Uint8Array | LoneRevocation,
   by: Actor,
   index: number,
 ): Promise<ImportEntry> {
-  const key = await keyToImport(parts, brought, by.atMs);
+  const key = await keyToImport(deps, brought, by.atMs);
   if (!('fingerprint' in key)) return key;
   const base = entryOf(key);
-  if (isOurs(parts, key)) return { ...base, outcome: 'already-known', note: OUR_OWN };
+  if (isOurs(deps, key)) return { ...base, outcome: 'already-known', note: OUR_OWN };
   const command = {
     type: 'ImportPartnerKey' as const,
     fingerprint: key.fingerprint,
@@ -33,7 +33,7 @@ export async function importPartnerKey(
   };
   const meta = { ...metaOf(by), requestId: `${by.requestId}|openpgp|${index}` };
   const done = await execute(
-    parts.ledger,
+    deps.ledger,
     partnerKeyDecider,
     partnerKeyStream(key.fingerprint),
     command,
@@ -47,7 +47,7 @@ export async function importPartnerKey(
     // The operator's word for a key that came by mail before.
     const trust = { type: 'TrustPartnerKey' as const, at: by.atMs };
     const again = { ...meta, requestId: `${meta.requestId}|trust` };
-    await execute(parts.ledger, partnerKeyDecider, partnerKeyStream(key.fingerprint), trust, again);
+    await execute(deps.ledger, partnerKeyDecider, partnerKeyStream(key.fingerprint), trust, again);
     return { ...base, outcome: 'imported', note: 'It was known from a mail; it is trusted from now on.' };
   }
   if (done.events.length === 0) {
@@ -58,15 +58,15 @@ export async function importPartnerKey(
 }
 
 /** What it is, for an operator who has not decided yet. */
-export async function lookAtPartnerKey(
-  parts: PortParts,
+export async function previewPartnerKey(
+  deps: ServiceDeps,
   brought: Uint8Array | LoneRevocation,
   atMs: number,
 ): Promise<ImportEntry> {
-  const key = await keyToImport(parts, brought, atMs);
+  const key = await keyToImport(deps, brought, atMs);
   if (!('fingerprint' in key)) return key;
-  if (isOurs(parts, key)) return { ...entryOf(key), outcome: 'already-known', note: OUR_OWN };
-  const known = parts.models.partnerKeys.get(key.fingerprint);
+  if (isOurs(deps, key)) return { ...entryOf(key), outcome: 'already-known', note: OUR_OWN };
+  const known = deps.models.partnerKeys.get(key.fingerprint);
   if (known && known.status !== 'revoked' && key.status === 'revoked')
     return {
       ...entryOf(key),
@@ -79,19 +79,19 @@ export async function lookAtPartnerKey(
 
 const OUR_OWN = 'It is the public part of a key of ours.';
 
-const isOurs = ({ models }: PortParts, { fingerprint }: OpenPgpKeyDescription): boolean =>
+const isOurs = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription): boolean =>
   models.ownKeys.ofFingerprint(fingerprint) !== null;
 
 /** A revocation, or a copy without user IDs as key servers give them, is merged into the known key. */
 async function keyToImport(
-  parts: PortParts,
+  deps: ServiceDeps,
   brought: Uint8Array | LoneRevocation,
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
-  if (!(brought instanceof Uint8Array)) return revokedKey(parts, brought, atMs);
+  if (!(brought instanceof Uint8Array)) return revokedKey(deps, brought, atMs);
   const key = await describedKey(brought, atMs);
   const known =
-    'fingerprint' in key && key.userIds.length === 0 && parts.models.partnerKeys.get(key.fingerprint);
+    'fingerprint' in key && key.userIds.length === 0 && deps.models.partnerKeys.get(key.fingerprint);
   if (!known) return key;
   const { withNewerCopy } = await openPgpMerging();
   const present = fromBase64Url(known.facts.publicKey);
@@ -99,7 +99,7 @@ async function keyToImport(
 }
 
 async function revokedKey(
-  { models }: PortParts,
+  { models }: ServiceDeps,
   { packet, keyId }: LoneRevocation,
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {

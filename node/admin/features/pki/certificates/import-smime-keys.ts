@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { ImportEntry } from './certificates-types.ts';
-import { dateText } from './import-notes.ts';
+import { formatDate } from './import-notes.ts';
 import { newDestination, notOurs, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
 
 /** A private key that could be opened; whose it is, its certificates say. */
@@ -24,7 +24,7 @@ export interface OpenedFile {
 }
 
 export async function openPkcs12(
-  { keys }: PortParts,
+  { keys }: ServiceDeps,
   p12: Uint8Array,
   password: string,
 ): Promise<OpenedFile> {
@@ -45,7 +45,7 @@ export async function openPkcs12(
 
 /** PEM or DER. */
 export async function openPrivateKey(
-  { keys }: PortParts,
+  { keys }: ServiceDeps,
   pkcs8: Uint8Array,
   password: string,
 ): Promise<OpenedFile> {
@@ -71,13 +71,13 @@ export interface ImportedSmimeKey {
 
 /** `certificates`: all of the same file. One that was imported before serves as well. */
 export async function importSmimeKey(
-  parts: PortParts,
+  deps: ServiceDeps,
   { name, source }: SmimeKey,
   certificates: readonly X509Certificate[],
   by: Actor,
 ): Promise<ImportedSmimeKey> {
   const publicKeySha256 = createHash('sha256').update(source.publicKey).digest('hex');
-  const known = parts.models.certificates
+  const known = deps.models.certificates
     .ofKey(publicKeySha256)
     .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
   const own = [...certificates, ...known].filter((c) => c.publicKeySha256 === publicKeySha256);
@@ -94,7 +94,7 @@ export async function importSmimeKey(
   const addresses = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
   if (addresses.length === 0)
     return none(name, 'No certificate with a mail address belongs to the private key.');
-  const ours = addresses.filter((address) => parts.models.people.domainOf(address) !== null);
+  const ours = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
   const others = addresses.filter((address) => !ours.includes(address));
   if (ours.length === 0) return none(addresses.join(', '), notOurs(others));
   const usages = new Set(facts.flatMap((f) => f.usages));
@@ -104,7 +104,7 @@ export async function importSmimeKey(
   let keyId: string | null = null;
   let isNew = false;
   for (const address of ours) {
-    const recorded = await recordOwnKey(parts, { ...source, technology: 'smime', usage }, address, by);
+    const recorded = await recordOwnKey(deps, { ...source, technology: 'smime', usage }, address, by);
     if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
     else people.push(address);
     keyId ??= recorded.keyId;
@@ -112,7 +112,7 @@ export async function importSmimeKey(
   }
   if (people.length === 0) return none(ours.join(', '), notes.join(' '));
   const endsMs = Math.max(...facts.map((f) => f.notAfter));
-  if (endsMs < by.atMs) notes.push(`Its certificate ended on ${dateText(endsMs)}: it only opens old mail.`);
+  if (endsMs < by.atMs) notes.push(`Its certificate ended on ${formatDate(endsMs)}: it only opens old mail.`);
   else if (usage === 'sign') {
     notes.push(
       'It only signs. Partners answer encrypted to another one: import that, too, if it is not here yet.',

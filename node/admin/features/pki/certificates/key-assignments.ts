@@ -2,14 +2,14 @@
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { reachDecider, reachStream, type TagMark } from '#domain/pki/partners/key-assignments.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { kindOf } from './certificate-rows.ts';
 import type { CertificateReach } from './certificates-types.ts';
 
 export function reachOf({ reach }: ReadModels, id: string, addresses: readonly string[]): CertificateReach {
   const assignedTo = reach.targetsOf(id);
-  const domains = [...addresses, ...assignedTo].map((one) => one.slice(one.lastIndexOf('@') + 1));
+  const domains = [...addresses, ...assignedTo].map((item) => item.slice(item.lastIndexOf('@') + 1));
   return {
     assignedTo,
     tags: [...new Set(domains)].map((domain) => ({ domain, mark: reach.of(domain).mark })),
@@ -17,11 +17,11 @@ export function reachOf({ reach }: ReadModels, id: string, addresses: readonly s
 }
 
 export async function assignKey(
-  parts: PortParts,
+  deps: ServiceDeps,
   { id, to, type }: { id: string; to: string; type: 'AssignKey' | 'UnassignKey' },
   by: Actor,
 ): Promise<void> {
-  const { models } = parts;
+  const { models } = deps;
   const fingerprint = id.slice(id.indexOf('/') + 1);
   const certificate = models.certificates.get(fingerprint);
   const ownOpenPgp = models.ownKeys.ofFingerprint(fingerprint);
@@ -39,18 +39,18 @@ export async function assignKey(
       'not-allowed',
       `This is a key of ours, and ${target} is in none of our mail domains.`,
     );
-  await perform(parts, reachDecider, reachStream(target), { type, target, key: id, at: by.atMs }, by);
+  await perform(deps, reachDecider, reachStream(target), { type, target, key: id, at: by.atMs }, by);
 }
 
 export async function chooseTagMark(
-  parts: PortParts,
+  deps: ServiceDeps,
   request: { domain: string; mark: TagMark },
   by: Actor,
 ): Promise<void> {
   const target = canonicalDomain(request.domain.replace(/^@/, ''));
   if (target === null) throw new AdminRefusal('malformed', `${request.domain} is not a domain name.`);
   const command = { type: 'ChooseTagMark' as const, target, mark: request.mark, at: by.atMs };
-  await perform(parts, reachDecider, reachStream(target), command, by);
+  await perform(deps, reachDecider, reachStream(target), command, by);
 }
 
 /** An address, or a domain with or without `@` before it. */

@@ -4,16 +4,16 @@
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import type { CertificatesPort, ExportedFile } from './certificates-types.ts';
+import type { CertificatesService, ExportedFile } from './certificates-types.ts';
 import { exportName } from './export-name.ts';
 import { passwordFor } from './export-password.ts';
 import { staysInHsm } from './private-export.ts';
@@ -21,16 +21,16 @@ import { type FoundKey, recoverableKeys } from './recoverable-keys.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
 
 export async function recoverKeys(
-  parts: PortParts,
-  request: Parameters<CertificatesPort['recover']>[0],
+  deps: ServiceDeps,
+  request: Parameters<CertificatesService['recover']>[0],
   by: Actor,
 ): Promise<ExportedFile> {
   const address = addressOf(request.address);
-  const all = await recoverableKeys(parts, address);
+  const all = await recoverableKeys(deps, address);
   const chosen = all.filter(({ row }) => request.keyIds.includes(row.keyId));
   if (chosen.length === 0 || chosen.length < new Set(request.keyIds).size)
     throw new AdminRefusal('unknown', `Not all of these keys have opened mail of ${address}.`);
-  const staying = chosen.find(({ row }) => staysInHsm(parts.models, row.keyId));
+  const staying = chosen.find(({ row }) => staysInHsm(deps.models, row.keyId));
   if (staying)
     throw new AdminRefusal(
       'not-exportable',
@@ -38,21 +38,21 @@ export async function recoverKeys(
     );
   const keyIds = chosen.map(({ row }) => row.keyId).sort();
   const about = { owner: address, key: chosen.map(({ row }) => row.id).join(', ') };
-  const deed = { act: 'export-private-key', about, exactly: { keyIds } } as const;
-  const password = await passwordFor(parts, deed, request.password, by);
-  return withConsent(parts, deed, by, async () => {
+  const action = { act: 'export-private-key', about, exactly: { keyIds } } as const;
+  const password = await passwordFor(deps, action, request.password, by);
+  return withApproval(deps, action, by, async () => {
     try {
-      for (const { key, certificates } of chosen) await record(parts, key.facts.keyId, certificates, by);
-      await seen(parts);
-      return await fileOf(await filesOf(parts, chosen, password, address), address);
+      for (const { key, certificates } of chosen) await record(deps, key.facts.keyId, certificates, by);
+      await awaitReadModels(deps);
+      return await fileOf(await filesOf(deps, chosen, password, address), address);
     } catch (error) {
-      throw unavailable(error as Error);
+      throw toRefusal(error as Error);
     }
   });
 }
 
 async function record(
-  { ledger }: PortParts,
+  { ledger }: ServiceDeps,
   keyId: string,
   [newest]: FoundKey['certificates'],
   by: Actor,
@@ -64,7 +64,7 @@ async function record(
 }
 
 async function filesOf(
-  { keys, models }: PortParts,
+  { keys, models }: ServiceDeps,
   chosen: readonly FoundKey[],
   password: string,
   address: string,

@@ -38,10 +38,10 @@ export function isTrustedAuthority(
   authority: Pick<KnownCertificate, 'status' | 'trust' | 'origin' | 'facts'>,
 ): boolean {
   const above = issuersAbove(models, readCertificate(fromBase64Url(authority.facts.der)));
-  for (const one of [authority, ...above.map(({ sha256 }) => findCertificate(models, sha256))]) {
-    if (one === null) return true; // A trust anchor without a record of its own.
-    if (one.status === 'revoked' || one.trust === 'distrusted') return false;
-    if (one.trust === 'trusted' || one.origin === 'own-ca') return true;
+  for (const item of [authority, ...above.map(({ sha256 }) => findCertificate(models, sha256))]) {
+    if (item === null) return true; // A trust anchor without a record of its own.
+    if (item.status === 'revoked' || item.trust === 'distrusted') return false;
+    if (item.trust === 'trusted' || item.origin === 'own-ca') return true;
   }
   return false;
 }

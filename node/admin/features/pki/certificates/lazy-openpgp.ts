@@ -1,7 +1,7 @@
 /** OpenPGP, loaded when it is first used: ten megabytes that a gateway can do without while nobody works on its keys. */
 export const openPgpKeys = () => import('#node/formats/crypto/openpgp/public-key.ts');
 export const openPgpAbilities = () => import('#node/formats/crypto/openpgp/key-capabilities.ts');
-export const openPgpEquipment = () => import('#node/pki/ca/openpgp-keys.ts');
+export const openPgpProvisioning = () => import('#node/pki/ca/openpgp-keys.ts');
 export const oneOpenPgpRenewal = () => import('#node/pki/ca/openpgp-keys.ts');
 export const openPgpCertification = () => import('#node/formats/crypto/openpgp/certify-key.ts');
 export const openPgpRenewal = () => import('#node/formats/crypto/openpgp/renew-key.ts');

@@ -9,7 +9,7 @@ import {
   partnerStream,
 } from '#domain/pki/partners/partner.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { chooseSending, signatureKind } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { contentCipherText } from '#node/formats/crypto/cms/content-cipher.ts';
@@ -61,7 +61,7 @@ function usedWith(
 const chosen = <V extends string>(wanted: V | 'rules' | undefined, before: V | undefined): V | undefined =>
   wanted === 'rules' ? undefined : (wanted ?? before);
 
-export async function chooseProfile(parts: PortParts, request: ProfileChoice, by: Actor): Promise<void> {
+export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, by: Actor): Promise<void> {
   const address = targetOf(request.address);
   const known = capabilitiesOfProfile(request.profile);
   if (known === null) {
@@ -72,7 +72,7 @@ export async function chooseProfile(parts: PortParts, request: ProfileChoice, by
     oid,
     parameters: parameters === null ? null : toBase64Url(parameters),
   }));
-  const before = parts.models.partners.ofAddress(address).form;
+  const before = deps.models.partners.ofAddress(address).form;
   const command = {
     type: 'ChooseProfile' as const,
     address,
@@ -84,5 +84,5 @@ export async function chooseProfile(parts: PortParts, request: ProfileChoice, by
     },
     at: by.atMs,
   };
-  await perform(parts, partnerDecider, partnerStream(address), command, by);
+  await perform(deps, partnerDecider, partnerStream(address), command, by);
 }

@@ -4,9 +4,9 @@
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
@@ -15,23 +15,23 @@ import { exportName } from './export-name.ts';
 import { passwordFor } from './export-password.ts';
 
 export async function exportPrivateKey(
-  parts: PortParts,
+  deps: ServiceDeps,
   { id, password }: { id: string; password: string },
   by: Actor,
 ): Promise<ExportedFile> {
-  const { keyId, certificate, owner, file } = privateKeyOf(parts, id);
-  const deed = { act: 'export-private-key', about: { key: id, owner } } as const;
-  await passwordFor(parts, deed, password, by);
-  return withConsent(parts, deed, by, async () => {
+  const { keyId, certificate, owner, file } = privateKeyOf(deps, id);
+  const action = { act: 'export-private-key', about: { key: id, owner } } as const;
+  await passwordFor(deps, action, password, by);
+  return withApproval(deps, action, by, async () => {
     const command = { type: 'RecordKeyExport' as const, keyId, certificate, at: by.atMs };
-    await perform(parts, exportDecider, exportStream(keyId), command, by);
+    await perform(deps, exportDecider, exportStream(keyId), command, by);
     return file(password).catch((error: Error) => {
-      throw unavailable(error);
+      throw toRefusal(error);
     });
   });
 }
 
-export function staysInHsm({ ownKeys }: PortParts['models'], keyId: string): boolean {
+export function staysInHsm({ ownKeys }: ServiceDeps['models'], keyId: string): boolean {
   return ownKeys.get(keyId)?.facts.resident !== undefined;
 }
 
@@ -43,7 +43,7 @@ interface PrivateKey {
   file(password: string): Promise<ExportedFile>;
 }
 
-function privateKeyOf({ models, keys }: PortParts, id: string): PrivateKey {
+function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
   const fingerprint = id.slice(id.indexOf('/') + 1);
   const certificate = models.certificates.get(fingerprint);
   if (certificate?.facts.keyId && !certificate.facts.usages.includes('ca')) {

@@ -5,33 +5,37 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { betterEquipment } from '#node/pki/ca/certified-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
 /** The read models have to show the import already. */
-export async function equipWithBest(
-  parts: PortParts,
+export async function assignBestKeys(
+  deps: ServiceDeps,
   address: string,
   technology: 'smime' | 'openpgp',
   by: Actor,
 ): Promise<void> {
   const command =
-    technology === 'smime' ? bestSmime(parts, address, by) : await bestOpenPgp(parts, address, by);
+    technology === 'smime' ? bestSmime(deps, address, by) : await bestOpenPgp(deps, address, by);
   if (!command) return;
   const meta = { ...metaOf(by), requestId: `${by.requestId}|${technology}|${addressKey(address)}` };
-  const done = await execute(parts.ledger, personDecider, personStream(addressKey(address)), command, meta);
+  const done = await execute(deps.ledger, personDecider, personStream(addressKey(address)), command, meta);
   if (done.kind === 'refused') throw refusal(done.refusal);
 }
 
-function bestSmime({ models }: PortParts, address: string, { atMs }: Actor): PersonCommand | null {
+function bestSmime({ models }: ServiceDeps, address: string, { atMs }: Actor): PersonCommand | null {
   const smime = betterEquipment(models, address, atMs);
   return smime && { type: 'EquipWithSmime', smime, at: atMs };
 }
 
 /** One that partners can answer to goes first, then one that an operator imported, then the one that lasts longest. */
-async function bestOpenPgp({ models }: PortParts, address: string, by: Actor): Promise<PersonCommand | null> {
+async function bestOpenPgp(
+  { models }: ServiceDeps,
+  address: string,
+  by: Actor,
+): Promise<PersonCommand | null> {
   const { describeKey } = await openPgpKeys();
   const { abilitiesOfKey } = await openPgpAbilities();
   const candidates = [];

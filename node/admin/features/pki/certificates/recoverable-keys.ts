@@ -5,7 +5,7 @@
 import { fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { reachStream } from '#domain/pki/partners/key-assignments.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { clockOf, type PortParts } from '#node/admin/server/api/service-deps.ts';
+import { clockOf, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
@@ -19,17 +19,17 @@ export interface FoundKey {
   readonly certificates: readonly KnownCertificate[];
 }
 
-export async function recoverableKeys(parts: PortParts, address: string): Promise<FoundKey[]> {
-  const { models } = parts;
+export async function recoverableKeys(deps: ServiceDeps, address: string): Promise<FoundKey[]> {
+  const { models } = deps;
   const domain = address.slice(address.lastIndexOf('@') + 1);
   const found = new Map<string, FoundKey>();
-  const add = async (one: Omit<FoundKey, 'row'>, reach: RecoverableKey['reach']): Promise<void> => {
-    const { keyId } = one.key.facts;
+  const add = async (item: Omit<FoundKey, 'row'>, reach: RecoverableKey['reach']): Promise<void> => {
+    const { keyId } = item.key.facts;
     if (!found.has(keyId))
-      found.set(keyId, { ...one, row: await rowOf(one, reach, address, clockOf(parts)) });
+      found.set(keyId, { ...item, row: await rowOf(item, reach, address, clockOf(deps)) });
   };
   const addOwn = async (owner: string, reach: RecoverableKey['reach']): Promise<void> => {
-    for (const one of smimeKeys(parts, owner)) await add(one, reach);
+    for (const item of smimeKeys(deps, owner)) await add(item, reach);
     for (const key of models.ownKeys.ofAddress(owner))
       if (opensOpenPgp(key)) await add({ key, certificates: [] }, reach);
   };
@@ -38,11 +38,11 @@ export async function recoverableKeys(parts: PortParts, address: string): Promis
     [address, 'address'],
     [domain, 'domain'],
   ] as const) {
-    for (const id of await everAssigned(parts, target)) {
+    for (const id of await everAssigned(deps, target)) {
       const fingerprint = id.slice(id.indexOf('/') + 1);
       const owners = models.certificates.get(fingerprint)?.facts.addresses ?? [];
-      for (const one of owners.flatMap((owner) => smimeKeys(parts, owner)))
-        if (one.certificates.some(({ facts }) => facts.sha256 === fingerprint)) await add(one, reach);
+      for (const item of owners.flatMap((owner) => smimeKeys(deps, owner)))
+        if (item.certificates.some(({ facts }) => facts.sha256 === fingerprint)) await add(item, reach);
       const key = id.startsWith('openpgp/') ? models.ownKeys.ofFingerprint(fingerprint) : null;
       if (key && opensOpenPgp(key)) await add({ key, certificates: [] }, reach);
     }
@@ -54,7 +54,7 @@ export async function recoverableKeys(parts: PortParts, address: string): Promis
 const opensOpenPgp = ({ facts }: OwnKey): boolean => facts.technology === 'openpgp' && facts.usage !== 'sign';
 
 /** A key that was certified again has several certificates. */
-function smimeKeys({ models }: PortParts, address: string): Omit<FoundKey, 'row'>[] {
+function smimeKeys({ models }: ServiceDeps, address: string): Omit<FoundKey, 'row'>[] {
   const opening = certifiedKeys(models, address).filter(({ certificate }) =>
     certificate.facts.usages.includes('encrypt'),
   );
@@ -68,7 +68,7 @@ function smimeKeys({ models }: PortParts, address: string): Omit<FoundKey, 'row'
 }
 
 /** Ids of what was assigned to an address or a domain, then or now. */
-async function everAssigned({ ledger }: PortParts, target: string): Promise<Set<string>> {
+async function everAssigned({ ledger }: ServiceDeps, target: string): Promise<Set<string>> {
   const events = await ledger.readStream(reachStream(target));
   return new Set(
     events
@@ -84,7 +84,7 @@ async function rowOf(
   nowMs: number,
 ): Promise<RecoverableKey> {
   const others = (addresses: readonly string[]): string[] =>
-    [...new Set(addresses)].filter((one) => one.toLowerCase() !== address.toLowerCase());
+    [...new Set(addresses)].filter((item) => item.toLowerCase() !== address.toLowerCase());
   const { keyId, fingerprint, publicKey } = key.facts;
   const [newest] = certificates;
   if (newest) {

@@ -3,7 +3,7 @@ import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type KeyRevocationReason, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { RevocationReason } from './certificates-types.ts';
 import { openPgpRenewal } from './lazy-openpgp.ts';
@@ -17,34 +17,34 @@ const REASONS: Readonly<Record<RevocationReason, KeyRevocationReason>> = {
 };
 
 export async function revokeOpenPgp(
-  parts: PortParts,
+  deps: ServiceDeps,
   fingerprint: string,
   why: RevocationReason,
   by: Actor,
 ): Promise<void> {
-  const partner = parts.models.partnerKeys.get(fingerprint);
+  const partner = deps.models.partnerKeys.get(fingerprint);
   if (partner) {
     const command = { type: 'RevokePartnerKey' as const, at: by.atMs };
-    await perform(parts, partnerKeyDecider, partnerKeyStream(fingerprint), command, by);
+    await perform(deps, partnerKeyDecider, partnerKeyStream(fingerprint), command, by);
     return;
   }
   // A key that serves several people has a record for each of them; those from before it was renewed say nothing any more.
-  const own = parts.models.ownKeys.allOfFingerprint(fingerprint).filter(({ status }) => status !== 'retired');
+  const own = deps.models.ownKeys.allOfFingerprint(fingerprint).filter(({ status }) => status !== 'retired');
   const [first] = own;
   if (!first) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
   const reason = REASONS[why];
   const { keyId, publicKey } = first.facts;
   const { revokedKey } = await openPgpRenewal();
-  const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: parts.keys };
+  const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: deps.keys };
   const revoked = await revokedKey(signer, reason, by.atMs).catch((error: unknown) => {
     if (errorCode(error) !== 'no-such-key') throw error;
     return null; // Its primary key is kept elsewhere: whoever has that tells the world.
   });
   for (const { facts } of own) {
     const command = { type: 'RevokeKey', reason, at: by.atMs } as const;
-    const one = { ...by, requestId: `${by.requestId}|${facts.keyId}` };
-    const record = (said: { readonly publicKey?: string }): Promise<unknown> =>
-      perform(parts, keyRecordDecider, keyStream(facts.keyId), { ...command, ...said }, one);
+    const item = { ...by, requestId: `${by.requestId}|${facts.keyId}` };
+    const record = (text: { readonly publicKey?: string }): Promise<unknown> =>
+      perform(deps, keyRecordDecider, keyStream(facts.keyId), { ...command, ...text }, item);
     if (revoked === null) await record({});
     else
       await record({ publicKey: toBase64Url(revoked) }).catch((error: unknown) => {

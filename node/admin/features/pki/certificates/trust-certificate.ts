@@ -2,12 +2,12 @@
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 
 /** An authority becomes (or ceases to be) a trust anchor; a leaf is trusted by an operator's word. */
 export async function trustCertificate(
-  parts: PortParts,
+  deps: ServiceDeps,
   known: KnownCertificate,
   trust: 'trusted' | 'distrusted',
   by: Actor,
@@ -27,13 +27,13 @@ export async function trustCertificate(
             at: by.atMs,
           }
         : { type: 'RemoveTrustAnchor' as const, at: by.atMs };
-    if (trust === 'trusted' || parts.models.authorities.anchor(facts.sha256)) {
-      await perform(parts, trustAnchorDecider, stream, command, {
+    if (trust === 'trusted' || deps.models.authorities.anchor(facts.sha256)) {
+      await perform(deps, trustAnchorDecider, stream, command, {
         ...by,
         requestId: `${by.requestId}|anchor`,
       });
     }
   }
   const type = trust === 'trusted' ? ('TrustCertificate' as const) : ('DistrustCertificate' as const);
-  await perform(parts, certificateDecider, certificateStream(facts.sha256), { type, at: by.atMs }, by);
+  await perform(deps, certificateDecider, certificateStream(facts.sha256), { type, at: by.atMs }, by);
 }

@@ -5,25 +5,25 @@
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { openPgpCertification } from './lazy-openpgp.ts';
 
 export async function trustPartnerKey(
-  parts: PortParts,
+  deps: ServiceDeps,
   { fingerprint, facts }: KnownPartnerKey,
   { trust, publicly }: { readonly trust: 'trusted' | 'distrusted'; readonly publicly: boolean },
   by: Actor,
 ): Promise<void> {
   const stream = partnerKeyStream(fingerprint);
   const type = trust === 'trusted' ? ('TrustPartnerKey' as const) : ('DistrustPartnerKey' as const);
-  await perform(parts, partnerKeyDecider, stream, { type, at: by.atMs }, by);
+  await perform(deps, partnerKeyDecider, stream, { type, at: by.atMs }, by);
   const { certifiedKey, hasWordOf } = await openPgpCertification();
   const publicKey = fromBase64Url(facts.publicKey);
-  const company = parts.models.ownKeys.companyKey()?.facts.fingerprint;
+  const company = deps.models.ownKeys.companyKey()?.facts.fingerprint;
   if (trust === 'distrusted' && (company === undefined || !hasWordOf(publicKey, company))) return;
-  const certifier = await companyCertifier(parts, metaOf(by));
+  const certifier = await companyCertifier(deps, metaOf(by));
   if (!certifier) return;
   const word = trust === 'distrusted' ? 'withdrawn' : publicly ? 'public' : 'local';
   const certified = await certifiedKey(publicKey, certifier, word, by.atMs);
@@ -35,5 +35,5 @@ export async function trustPartnerKey(
     publicKey: toBase64Url(certified),
     at: by.atMs,
   } as const;
-  await perform(parts, partnerKeyDecider, stream, command, { ...by, requestId: `${by.requestId}|word` });
+  await perform(deps, partnerKeyDecider, stream, command, { ...by, requestId: `${by.requestId}|word` });
 }

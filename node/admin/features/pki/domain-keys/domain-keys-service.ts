@@ -4,15 +4,15 @@ import { personDecider, personStream } from '#domain/users/person.ts';
 import { createKeys } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { renewOwnKey } from '#node/admin/features/pki/certificates/renew-own-key.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { DomainKeysPort, SharedKey } from './domain-keys-types.ts';
+import type { DomainKeysService, SharedKey } from './domain-keys-types.ts';
 
-export function domainKeysPort(
-  parts: PortParts & { readonly authority: CertificateAuthority },
-): DomainKeysPort {
-  const { models } = parts;
+export function domainKeysService(
+  deps: ServiceDeps & { readonly authority: CertificateAuthority },
+): DomainKeysService {
+  const { models } = deps;
   return {
     async list() {
       const company = models.ownKeys.companyKey();
@@ -29,14 +29,14 @@ export function domainKeysPort(
       const address = domainOf(domain);
       const present = models.people.person(domainKeysAddress(address))?.openPgp;
       if (technology === 'openpgp' && present && models.ownKeys.get(present.keyId)?.status === 'active') {
-        await renewOwnKey(parts, present.fingerprint, by);
+        await renewOwnKey(deps, present.fingerprint, by);
         return [`openpgp/${present.fingerprint}`];
       }
-      return createKeys(parts, { address, technology, isAnew: true }, by);
+      return createKeys(deps, { address, technology, isAnew: true }, by);
     },
     async retire({ domain }, by) {
       const stream = personStream(domainKeysAddress(domainOf(domain)));
-      await perform(parts, personDecider, stream, { type: 'RemovePerson', at: by.atMs }, by);
+      await perform(deps, personDecider, stream, { type: 'RemovePerson', at: by.atMs }, by);
     },
   };
 }

@@ -16,7 +16,7 @@ export interface SharedKeys {
   readonly domains: readonly { readonly domain: string; readonly keys: readonly SharedKey[] }[];
 }
 
-export interface DomainKeysPort {
+export interface DomainKeysService {
   list(): Promise<SharedKeys>;
   /**
    * The first ones, or new ones: another certificate, or for the same OpenPGP key another subkey to encrypt to. Gives their

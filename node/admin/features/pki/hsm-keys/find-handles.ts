@@ -9,23 +9,23 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type KeyCommand, keyRecordDecider, keyStream, type Residence } from '#domain/pki/keys/key-record.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { FoundHandles } from './hsm-keys-types.ts';
 
 const POLL_MS = 5_000;
-const AGAIN_MS_MIN = 60_000;
+const RETRY_MS_MIN = 60_000;
 const AGAIN_MS_MAX = 24 * 3_600_000;
 /** For a key that no gateway reaches: mail waits for it. */
 const UNREACHED_MS_MAX = 10 * 60_000;
 /** One key may be broken. So many in a row say that the module is away. */
 const FAILURES_MAX = 3;
 
-interface HandleParts {
-  readonly ledger: Pick<PortParts['ledger'], 'identity' | 'readStream' | 'append'>;
-  readonly keys: Pick<PortParts['keys'], 'proveHandle'>;
-  readonly models: Pick<PortParts['models'], 'ownKeys'>;
+interface HandleDeps {
+  readonly ledger: Pick<ServiceDeps['ledger'], 'identity' | 'readStream' | 'append'>;
+  readonly keys: Pick<ServiceDeps['keys'], 'proveHandle'>;
+  readonly models: Pick<ServiceDeps['models'], 'ownKeys'>;
 }
 
 interface Resident {
@@ -43,7 +43,7 @@ export interface HandleSearch {
 
 type Outcome = 'kept' | keyof FoundHandles;
 
-export function handleSearch({ ledger, keys, models }: HandleParts, nowMs: () => number): HandleSearch {
+export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => number): HandleSearch {
   const missed = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
   let newestTriedMs = Number.NEGATIVE_INFINITY;
   let allTriedMs = nowMs();
@@ -65,7 +65,7 @@ export function handleSearch({ ledger, keys, models }: HandleParts, nowMs: () =>
       return uri === known ? 'kept' : 'added';
     }
     if (known !== undefined && proof.kind === 'unproved') return 'kept';
-    const waitMs = Math.min(2 * (missed.get(keyId)?.waitMs ?? AGAIN_MS_MIN / 2), AGAIN_MS_MAX);
+    const waitMs = Math.min(2 * (missed.get(keyId)?.waitMs ?? RETRY_MS_MIN / 2), AGAIN_MS_MAX);
     missed.set(keyId, { atMs: at, waitMs });
     if (known === undefined) return 'lacking';
     await record(keyId, { type: 'WithdrawKeyHandle', gateway, at }, 'it no longer has a token with this key');
@@ -80,7 +80,7 @@ export function handleSearch({ ledger, keys, models }: HandleParts, nowMs: () =>
 
   /** Records nothing: the newest is settled last, so that a round which breaks off is begun again. */
   async function isInDoubt(newest: Resident | undefined, gateway: string): Promise<boolean> {
-    if (!newest || nowMs() < newestTriedMs + AGAIN_MS_MIN) return false;
+    if (!newest || nowMs() < newestTriedMs + RETRY_MS_MIN) return false;
     newestTriedMs = nowMs();
     if (nowMs() >= allTriedMs + AGAIN_MS_MAX) return true;
     const proof = await keys.proveHandle({ keyId: newest.keyId });
@@ -121,9 +121,9 @@ export function handleSearch({ ledger, keys, models }: HandleParts, nowMs: () =>
 }
 
 /** Keeps the recorded key handles in line with the HSM. Without an HSM, one successful run withdraws all of this gateway's handles. */
-export function hsmHandlesJob(parts: HandleParts & Pick<PortParts, 'settings' | 'log'>): Job {
-  const { log, settings } = parts;
-  const search = handleSearch(parts, Date.now);
+export function hsmHandlesJob(deps: HandleDeps & Pick<ServiceDeps, 'settings' | 'log'>): Job {
+  const { log, settings } = deps;
+  const search = handleSearch(deps, Date.now);
   let isDone = false;
   async function run(): Promise<void> {
     if (isDone) return;

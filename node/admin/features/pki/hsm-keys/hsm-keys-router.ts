@@ -1,11 +1,11 @@
 /** Procedures about private keys in hardware security modules. */
 import { z } from 'zod';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { ResidentKeysPort } from './hsm-keys-types.ts';
+import type { HsmKeysService } from './hsm-keys-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly residentKeys: ResidentKeysPort;
+  interface AdminServices {
+    readonly residentKeys: HsmKeysService;
   }
 }
 
@@ -17,18 +17,18 @@ const choice = z.strictObject({
   reason,
 });
 
-export const residentKeysProcedures = router({
+export const hsmKeysRouter = router({
   read: read({
     access: 'authorities',
     alsoIn: ['certificates'],
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.residentKeys.read()),
+  }).query(({ ctx }) => ctx.services.residentKeys.read()),
   find: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
-    ctx.ports.residentKeys.find(),
+    ctx.services.residentKeys.find(),
   ),
   choose: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(choice)
-    .mutation(forwardTo((ports) => ports.residentKeys.choose)),
+    .mutation(forwardTo((services) => services.residentKeys.choose)),
 });

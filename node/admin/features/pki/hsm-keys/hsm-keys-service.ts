@@ -8,7 +8,12 @@ import {
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
-import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  perform,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { profileFor } from '#node/pki/ca/effective-profile.ts';
@@ -17,37 +22,40 @@ import { hsmConsole } from '#node/pki/hsm/client.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { handleSearch } from './find-handles.ts';
-import type { ResidentKeyRow, ResidentKeysPort } from './hsm-keys-types.ts';
-import { tokenLack } from './token-capabilities.ts';
+import type { HsmKeysService, ResidentKeyRow } from './hsm-keys-types.ts';
+import { missingCapability } from './token-capabilities.ts';
 
 const NO_HSM =
   'This gateway has no HSM. Enter it as `hsm` in sealgate.yaml first: docs/guides/hsm.md says how.';
 
-export function residentKeysPort(
-  parts: PortParts & { readonly cluster: Pick<ClusterClient, 'view'> },
-): ResidentKeysPort {
-  const { models, keys, settings, layout } = parts;
+export function hsmKeysService(
+  deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },
+): HsmKeysService {
+  const { models, keys, settings, layout } = deps;
   const hasHsm = settings.hsm !== undefined;
   return {
     async read() {
-      const names = new Map((await gatewaysOf(parts)).map(({ node, name }) => [node, name]));
-      const use = parts.past ? null : await keys.residentUse({}).catch(() => null);
-      const asked = use?.asked.map((one) => ({ ...one, gateway: names.get(one.gateway) ?? one.gateway }));
+      const names = new Map((await gatewaysOf(deps)).map(({ node, name }) => [node, name]));
+      const use = deps.past ? null : await keys.residentUse({}).catch(() => null);
+      const request = use?.asked.map((item) => ({
+        ...item,
+        gateway: names.get(item.gateway) ?? item.gateway,
+      }));
       return {
-        residence: await readKeyResidence(parts),
+        residence: await readKeyResidence(deps),
         hasHsm,
         keys: [...models.ownKeys.all()].flatMap((key) => rowsOf(key, names)),
-        use: use && { ...use, asked: asked ?? [] },
+        use: use && { ...use, asked: request ?? [] },
       };
     },
     async find() {
       if (!hasHsm) throw new AdminRefusal('not-allowed', NO_HSM);
-      const found = await handleSearch(parts, Date.now)
+      const found = await handleSearch(deps, Date.now)
         .look('all')
         .catch((error: Error) => {
-          throw unavailable(error);
+          throw toRefusal(error);
         });
-      await seen(parts);
+      await awaitReadModels(deps);
       return found;
     },
     async choose({ authorities, signing, decryption, dkim }, by) {
@@ -55,27 +63,30 @@ export function residentKeysPort(
       if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
         throw new AdminRefusal('not-allowed', NO_HSM);
       const lack =
-        wantsAny && hasHsm ? await lackFor(parts, { authorities, signing, decryption, dkim }) : null;
+        wantsAny && hasHsm ? await lackFor(deps, { authorities, signing, decryption, dkim }) : null;
       if (lack !== null) throw new AdminRefusal('not-allowed', lack);
       const choice = { authorities, signing, decryption, dkim, at: by.atMs };
       const command = { type: 'ChooseKeyResidence', ...choice } as const;
-      await perform(parts, keyResidenceDecider, KEY_RESIDENCE_STREAM, command, by);
+      await perform(deps, keyResidenceDecider, KEY_RESIDENCE_STREAM, command, by);
     },
   };
 }
 
 /** A token that does not answer now lacks nothing, as far as anybody knows. */
-async function lackFor(parts: PortParts, wanted: KeyResidence): Promise<string | null> {
-  const hsm = hsmConsole(parts.layout);
+async function lackFor(deps: ServiceDeps, wanted: KeyResidence): Promise<string | null> {
+  const hsm = hsmConsole(deps.layout);
   const status = await hsm.status({}).catch(() => null);
   hsm.close();
   if (!status || status.lacks.length === 0) return null;
-  const ca = caSettingsOf(parts.settings);
+  const ca = caSettingsOf(deps.settings);
   const people: KeyAlgorithm['type'][] = [];
-  const domains = [...parts.models.people.domains()].map(({ domain }) => domain);
+  const domains = [...deps.models.people.domains()].map(({ domain }) => domain);
   for (const domain of domains.length > 0 ? domains : [ALL_DOMAINS])
-    people.push((await profileFor(parts, ca, domain, { certificatesPerPerson: 'two' })).algorithm.type);
-  return tokenLack(status.lacks, wanted, { authorities: [ca.issuingKey.type, ca.serversKey.type], people });
+    people.push((await profileFor(deps, ca, domain, { certificatesPerPerson: 'two' })).algorithm.type);
+  return missingCapability(status.lacks, wanted, {
+    authorities: [ca.issuingKey.type, ca.serversKey.type],
+    people,
+  });
 }
 
 /** `names`: of the gateways that are in the cluster now. */

@@ -35,7 +35,7 @@ export interface FoundHandles {
   readonly withdrawn: number;
 }
 
-export interface ResidentKeysPort {
+export interface HsmKeysService {
   read(): Promise<ResidentKeys>;
   /** Keys that are there already stay where they are. */
   choose(request: KeyResidence, by: Actor): Promise<void>;

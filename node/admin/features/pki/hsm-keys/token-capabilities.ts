@@ -13,7 +13,7 @@ export interface AlgorithmsInUse {
 }
 
 /** For the operator; null: it lacks nothing of that. */
-export function tokenLack(
+export function missingCapability(
   lacks: HsmStatus['lacks'],
   wanted: KeyResidence,
   { authorities, people }: AlgorithmsInUse,
@@ -27,7 +27,7 @@ export function tokenLack(
     { kind: 'dkim', uses: [SIGNS.rsa], way: leave },
   ] as const;
   for (const { kind, uses, way } of needs) {
-    const lack = wanted[kind] && lacks.find(({ use }) => uses.some((one) => one === use));
+    const lack = wanted[kind] && lacks.find(({ use }) => uses.some((item) => item === use));
     if (lack) return `The HSM lacks ${lack.mechanism}, which keys for ${kind} need. ${way}`;
   }
   return null;

@@ -18,7 +18,7 @@ const KEPT_MS = 30 * 86_400_000; // Who has not come back by then has imported t
 
 const headSchema = z.object({ fileName: z.string(), startedAtMs: z.number() });
 
-export interface BrokenOff {
+export interface InterruptedImport {
   /** SHA-256 of the file. */
   readonly file: string;
   readonly fileName: string;
@@ -85,7 +85,7 @@ export function openJournal(
 }
 
 /** Imports that have not come to their end, the latest first. */
-export function brokenOff(folder: string, nowMs: number): BrokenOff[] {
+export function interruptedImports(folder: string, nowMs: number): InterruptedImport[] {
   return namesIn(folder).flatMap((name) => {
     const journal = readJournal(join(folder, name));
     if (!journal || journal.head.startedAtMs < nowMs - KEPT_MS) {

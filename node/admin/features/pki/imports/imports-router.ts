@@ -2,22 +2,22 @@
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
-import type { ImportsPort } from './imports-types.ts';
+import type { ImportsService } from './imports-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly imports: ImportsPort;
+  interface AdminServices {
+    readonly imports: ImportsService;
   }
 }
 
 const PART_BASE64_MAX = 12 * 1024 * 1024; // 8 MB and a little; a request takes 15.
 const id = z.uuid();
 
-export const importsProcedures = router({
+export const importsRouter = router({
   upload: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, offset: z.number().int().min(0), base64: z.base64().max(PART_BASE64_MAX) }))
     .mutation(({ ctx, input: { base64, ...part } }) =>
-      ctx.ports.imports.upload({ ...part, bytes: Buffer.from(base64, 'base64') }, actorOf(ctx, '')),
+      ctx.services.imports.upload({ ...part, bytes: Buffer.from(base64, 'base64') }, actorOf(ctx, '')),
     ),
 
   start: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
@@ -34,15 +34,15 @@ export const importsProcedures = router({
     )
     .mutation(({ ctx, input: { passwordsBase64, reason, ...request } }) => {
       const passwords = Buffer.from(passwordsBase64, 'base64');
-      return ctx.ports.imports.start({ ...request, passwords }, actorOf(ctx, reason));
+      return ctx.services.imports.start({ ...request, passwords }, actorOf(ctx, reason));
     }),
 
   state: read({ access: 'certificates', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ id, from: z.number().int().min(0).default(0) }))
-    .query(({ ctx, input }) => ctx.ports.imports.state(input)),
+    .query(({ ctx, input }) => ctx.services.imports.state(input)),
 
   unfinished: read({ access: 'certificates', scope: 'gateway', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.imports.unfinished(),
+    ({ ctx }) => ctx.services.imports.unfinished(),
   ),
 
   report: read({ access: 'certificates', scope: 'gateway', past: false, discloses: dataExport('id') })
@@ -50,6 +50,6 @@ export const importsProcedures = router({
     .query(async ({ ctx, input }) => ({
       fileName: 'import.csv',
       mediaType: 'text/csv',
-      base64: Buffer.from(await ctx.ports.imports.report(input)).toString('base64'),
+      base64: Buffer.from(await ctx.services.imports.report(input)).toString('base64'),
     })),
 });

@@ -5,17 +5,17 @@
  */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { importFile, lookAtFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
+import { importFile, previewFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
-import { brokenOff, type ImportJournal, openJournal } from './import-journal.ts';
-import type { ImportsPort, JobEntry } from './imports-types.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { type ImportJournal, interruptedImports, openJournal } from './import-journal.ts';
+import type { ImportsService, JobEntry } from './imports-types.ts';
 import { csvOf, passwordTable } from './job-tables.ts';
 import { filesInZip, isZip, type ZipFile } from './zip-entries.ts';
 
 const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // 15,000 PKCS#12 files.
 const JOBS_MAX = 4; // The last reports; one job runs at a time, the others wait.
-const ENTRIES_AT_ONCE = 500;
+const ENTRIES_PER_BATCH = 500;
 const IDLE_MS = 10 * 60_000; // Whoever sends no part for so long has gone, and leaves private keys in memory.
 
 interface Job {
@@ -31,9 +31,9 @@ interface Job {
   abandoned: NodeJS.Timeout | null;
 }
 
-export function importsPort(parts: PortParts): ImportsPort {
+export function importsService(deps: ServiceDeps): ImportsService {
   const jobs = new Map<string, Job>();
-  const folder = join(parts.layout.web, 'imports');
+  const folder = join(deps.layout.web, 'imports');
   const running = new Set<string>(); // SHA-256 of their files.
   let turn: Promise<void> = Promise.resolve();
 
@@ -91,7 +91,7 @@ export function importsPort(parts: PortParts): ImportsPort {
           if (journal) running.add(journal.file);
           for await (const file of filesOf(fileName, bytes)) {
             const before = journal?.done(job.files);
-            const entries = before ?? (await takeOne(parts, file, passwordsOf(file.name), by, look));
+            const entries = before ?? (await takeOne(deps, file, passwordsOf(file.name), by, look));
             if (before) job.filesBefore += 1;
             else journal?.add(job.files, entries);
             job.entries.push(...entries);
@@ -99,7 +99,7 @@ export function importsPort(parts: PortParts): ImportsPort {
           }
           journal?.remove();
         } catch (error) {
-          parts.log.error({ error: (error as Error).message }, 'a mass import broke off');
+          deps.log.error({ error: (error as Error).message }, 'a mass import broke off');
           job.entries.push(
             refused(fileName, 'It broke off: see the log messages of the gateway, and give the file again.'),
           );
@@ -120,10 +120,10 @@ export function importsPort(parts: PortParts): ImportsPort {
         files,
         filesBefore,
         counts,
-        entries: entries.slice(from, from + ENTRIES_AT_ONCE),
+        entries: entries.slice(from, from + ENTRIES_PER_BATCH),
       };
     },
-    unfinished: async () => brokenOff(folder, Date.now()).filter(({ file }) => !running.has(file)),
+    unfinished: async () => interruptedImports(folder, Date.now()).filter(({ file }) => !running.has(file)),
     report: async ({ id }) => csvOf(jobOf(id).entries),
   };
 }
@@ -154,7 +154,7 @@ const refused = (file: string, note: string): JobEntry => ({
 
 /** With the first password that opens it. `look`: nothing is recorded. */
 async function takeOne(
-  parts: PortParts,
+  deps: ServiceDeps,
   { name, bytes, problem }: ZipFile,
   passwords: readonly string[],
   by: Actor,
@@ -167,8 +167,8 @@ async function takeOne(
     try {
       const file = { fileName: name, bytes, password };
       const { entries } = await (look
-        ? lookAtFile(parts, file, by.atMs)
-        : importFile(parts, file, { ...by, requestId }));
+        ? previewFile(deps, file, by.atMs)
+        : importFile(deps, file, { ...by, requestId }));
       return entries.map((entry) => ({ file: name, ...entry }));
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;

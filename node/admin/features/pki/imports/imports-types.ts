@@ -31,7 +31,7 @@ export interface UnfinishedImport {
   readonly files: number;
 }
 
-export interface ImportsPort {
+export interface ImportsService {
   /** `offset` has to be what was received so far; 0 begins. */
   upload(
     request: { id: string; offset: number; bytes: Uint8Array },

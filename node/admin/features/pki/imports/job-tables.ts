@@ -11,8 +11,8 @@ const pathOf = (text: string): string => text.trim().normalize('NFC').replaceAll
  * Files are found by their path, or by their name alone, whatever the case. The file stands first, unless a title says that
  * the password does. Gives the password as it stands there, and without the spaces around it that some tables have.
  */
-export function passwordTable(octets: Uint8Array): (file: string) => string[] {
-  const rows = octets.length === 0 ? [] : readTable(octets);
+export function passwordTable(bytes: Uint8Array): (file: string) => string[] {
+  const rows = bytes.length === 0 ? [] : readTable(bytes);
   const isSwapped = PASSWORD_TITLE.test(rows[0]?.[0]?.trim() ?? '');
   const byName = new Map<string, string>();
   for (const row of rows) {

@@ -92,10 +92,10 @@ async function contentOf(stream: AsyncIterable<Buffer>, budget: Budget): Promise
 
 /** Programs that write UTF-8 often do not say so; what is none is in the code page of DOS, as the format has it. */
 function nameOf({ generalPurposeBitFlag, fileNameRaw, extraFields }: Entry): string {
-  const octets = fileNameRaw;
+  const bytes = fileNameRaw;
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(octets).replaceAll('\\', '/');
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes).replaceAll('\\', '/');
   } catch {
-    return getFileNameLowLevel(generalPurposeBitFlag, octets, extraFields, false);
+    return getFileNameLowLevel(generalPurposeBitFlag, bytes, extraFields, false);
   }
 }

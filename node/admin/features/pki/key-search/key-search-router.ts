@@ -2,25 +2,25 @@
 import { z } from 'zod';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { KeySearchPort } from './key-search-types.ts';
+import type { KeySearchService } from './key-search-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly keySearch: KeySearchPort;
+  interface AdminServices {
+    readonly keySearch: KeySearchService;
   }
 }
 
-export const keySearchProcedures = router({
+export const keySearchRouter = router({
   state: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.keySearch.state(),
+    ({ ctx }) => ctx.services.keySearch.state(),
   ),
 
   set: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ search: keySearchSchema, reason }))
-    .mutation(forwardTo((ports) => ports.keySearch.set)),
+    .mutation(forwardTo((services) => services.keySearch.set)),
 
   /** It changes nothing here, but tells others whom somebody wants to write to. */
   find: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ address: line(320).min(3) }))
-    .mutation(({ ctx, input }) => ctx.ports.keySearch.find(input)),
+    .mutation(({ ctx, input }) => ctx.services.keySearch.find(input)),
 });

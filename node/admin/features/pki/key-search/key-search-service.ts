@@ -5,10 +5,10 @@ import {
   keySearchDecider,
   sourcesFor,
 } from '#domain/pki/partners/key-search.ts';
-import { lookAtFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
+import { previewFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
@@ -17,13 +17,13 @@ import { readableCertificates } from '#node/formats/crypto/x509/certificate-bund
 import type { FoundKeys } from '#node/pki/key-search/lookup-result.ts';
 import { askSource, isKeyServer } from '#node/pki/key-search/sources.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { FoundKey, KeySearchPort, SourceFindings } from './key-search-types.ts';
+import type { FoundKey, KeySearchService, SourceFindings } from './key-search-types.ts';
 
 const KEYS_MAX = 50; // Of one server; a person looks at them.
 const KNOWN_MAX = 5; // Each costs a request.
 
-export function keySearchPort(parts: PortParts & { readonly fetch: FetchPort }): KeySearchPort {
-  const { models, keys, settings } = parts;
+export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort }): KeySearchService {
+  const { models, keys, settings } = deps;
   const current = () => models.keySearch.search;
 
   async function sealed(source: KeySource): Promise<KeySource> {
@@ -37,7 +37,7 @@ export function keySearchPort(parts: PortParts & { readonly fetch: FetchPort }):
 
   /** A password is never sent to another server than the one that it was typed for. */
   function passwordOf({ name, server }: Extract<KeySource, { kind: 'ldap' }>): string {
-    const before = current().sources.find((one) => one.name === name);
+    const before = current().sources.find((item) => item.name === name);
     if (before?.kind === 'ldap' && before.server === server && before.user) return before.user.password;
     throw new AdminRefusal('malformed', `${name}: the password of its user is missing.`);
   }
@@ -62,15 +62,15 @@ export function keySearchPort(parts: PortParts & { readonly fetch: FetchPort }):
     address: string,
     fingerprint?: string,
   ): Promise<SourceFindings> {
-    const asking = { fetch: parts.fetch, address, fingerprint, timeoutMs: current().waitMs };
-    const answer = await askSource(source, keys, asking).catch((error: Error) => {
-      throw unavailable(error);
+    const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: current().waitMs };
+    const answer = await askSource(source, keys, options).catch((error: Error) => {
+      throw toRefusal(error);
     });
     if (answer.kind !== 'answered') return { source: source.name, problem: answer.why, keys: [] };
     const found: FoundKey[] = [];
     for (const bytes of single(answer.found).slice(0, KEYS_MAX)) {
       const request = { fileName: source.name, bytes, password: '' };
-      const report = await lookAtFile(parts, request, Date.now()).catch((error: Error) => {
+      const report = await previewFile(deps, request, Date.now()).catch((error: Error) => {
         if (error instanceof AdminRefusal && error.code === 'malformed') return { entries: [] };
         throw error;
       });
@@ -92,10 +92,10 @@ export function keySearchPort(parts: PortParts & { readonly fetch: FetchPort }):
     },
     async set({ search }, by) {
       const sources = await Promise.all(search.sources.map(sealed)).catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
       const command = { type: 'SetKeySearch', search: { ...search, sources }, at: by.atMs } as const;
-      await perform(parts, keySearchDecider, KEY_SEARCH_STREAM, command, by);
+      await perform(deps, keySearchDecider, KEY_SEARCH_STREAM, command, by);
     },
     async find({ address: written }) {
       const address = addressOf(written);
@@ -111,7 +111,7 @@ function single({ certificates, openPgp }: FoundKeys): Uint8Array[] {
   const keys = openPgp.flatMap((file) => {
     try {
       const binaries = isArmoured(file) ? [...readArmour(file)].map(({ binary }) => binary) : [file];
-      return binaries.flatMap((binary) => splitKeys(binary).keys.map(({ octets }) => octets));
+      return binaries.flatMap((binary) => splitKeys(binary).keys.map(({ octets: bytes }) => bytes));
     } catch (error) {
       if (error instanceof OpenPgpError) return [];
       throw error;

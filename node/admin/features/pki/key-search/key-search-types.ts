@@ -23,7 +23,7 @@ export interface KeySearchState {
   readonly hasResolver: boolean;
 }
 
-export interface KeySearchPort {
+export interface KeySearchService {
   state(): Promise<KeySearchState>;
   /** Passwords in clear; an empty one leaves that of the source with this name and server as it is. */
   set(request: { search: KeySearch }, by: Actor): Promise<void>;

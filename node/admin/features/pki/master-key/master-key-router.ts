@@ -1,19 +1,19 @@
 /** Procedures about the place of the cluster key. */
 import { z } from 'zod';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { KeyHomePort } from './master-key-types.ts';
+import type { MasterKeyService } from './master-key-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly keyHome: KeyHomePort;
+  interface AdminServices {
+    readonly masterKey: MasterKeyService;
   }
 }
 
-export const keyHomeProcedures = router({
+export const masterKeyRouter = router({
   status: read({ access: 'cluster', roles: 'all', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.keyHome.status(),
+    ({ ctx }) => ctx.services.masterKey.status(),
   ),
   move: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ to: z.enum(['software', 'token']), reason }))
-    .mutation(forwardTo((ports) => ports.keyHome.move)),
+    .mutation(forwardTo((services) => services.masterKey.move)),
 });

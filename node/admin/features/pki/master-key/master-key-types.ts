@@ -2,7 +2,7 @@
 import type { KeyHome } from '#domain/cluster/key-home.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
-export interface KeyHomeRow {
+export interface MasterKeyStatus {
   readonly home: KeyHome;
   /** Under way; null: nothing is. */
   readonly move: {
@@ -37,7 +37,7 @@ export interface KeyHomeRow {
   }[];
 }
 
-export interface KeyHomePort {
-  status(): Promise<KeyHomeRow>;
+export interface MasterKeyService {
+  status(): Promise<MasterKeyStatus>;
   move(request: { readonly to: KeyHome }, by: Actor): Promise<void>;
 }

@@ -1,18 +1,18 @@
 /** Procedures about the servers that stamp signatures with the time. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { TimeStampsPort } from './time-stamps-types.ts';
+import type { TimeStampsService } from './time-stamps-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly timeStamps: TimeStampsPort;
+  interface AdminServices {
+    readonly timeStamps: TimeStampsService;
   }
 }
 
 const url = line(500).min(1);
 const FILE_BASE64_MAX = 500_000; // Some certificates.
 
-export const timeStampsProcedures = router({
+export const timeStampsRouter = router({
   servers: read({
     access: 'certificates',
     roles: ['ca-operator', 'policy-operator'],
@@ -20,7 +20,7 @@ export const timeStampsProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.timeStamps.servers()),
+  }).query(({ ctx }) => ctx.services.timeStamps.servers()),
 
   set: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(
@@ -36,11 +36,11 @@ export const timeStampsProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.timeStamps.set)),
+    .mutation(forwardTo((services) => services.timeStamps.set)),
 
   remove: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ url, reason }))
-    .mutation(forwardTo((ports) => ports.timeStamps.remove)),
+    .mutation(forwardTo((services) => services.timeStamps.remove)),
 
   try: read({
     access: 'certificates',
@@ -50,5 +50,5 @@ export const timeStampsProcedures = router({
     discloses: 'nothing',
   })
     .input(z.strictObject({ url }))
-    .mutation(({ ctx, input }) => ctx.ports.timeStamps.try(input)),
+    .mutation(({ ctx, input }) => ctx.services.timeStamps.try(input)),
 });

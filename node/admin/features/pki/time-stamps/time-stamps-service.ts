@@ -7,23 +7,23 @@ import {
   timeStampDecider,
 } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { askTimeStamp } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { TimeStampServerChange, TimeStampServerRow, TimeStampsPort } from './time-stamps-types.ts';
+import type { TimeStampServerChange, TimeStampServerRow, TimeStampsService } from './time-stamps-types.ts';
 
-interface Parts extends PortParts {
+interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'exchange'>;
   readonly judge: CertificateJudge;
   readonly nowMs: () => number;
 }
 
-export function timeStampsPort(parts: Parts): TimeStampsPort {
-  const { models, keys } = parts;
+export function timeStampsService(deps: Deps): TimeStampsService {
+  const { models, keys } = deps;
   const serverOf = (url: string): TimeStampServer | null =>
     models.timeStamps.servers.find((server) => server.url === url) ?? null;
 
@@ -42,7 +42,7 @@ export function timeStampsPort(parts: Parts): TimeStampsPort {
     return {
       name,
       password: await sealed.catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       }),
     };
   }
@@ -60,18 +60,18 @@ export function timeStampsPort(parts: Parts): TimeStampsPort {
         trusted: change.trusted === undefined ? (known?.trusted ?? []) : certificatesIn(change.trusted),
         at: by.atMs,
       } as const;
-      await perform(parts, timeStampDecider, TIME_STAMP_STREAM, command, by);
+      await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, by);
     },
     async remove({ url }, by) {
       const command = { type: 'RemoveTimeStampServer', url, at: by.atMs } as const;
-      await perform(parts, timeStampDecider, TIME_STAMP_STREAM, command, by);
+      await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, by);
     },
     async try({ url }) {
       const server = serverOf(url);
       if (!server) throw new AdminRefusal('unknown', 'There is no such time stamp server.');
       const startedMs = performance.now();
-      const end = await askTimeStamp(parts, server, randomBytes(32)).catch((error: Error) => {
-        throw unavailable(error);
+      const end = await askTimeStamp(deps, server, randomBytes(32)).catch((error: Error) => {
+        throw toRefusal(error);
       });
       if (end.kind === 'failed') return { ok: false, why: end.why };
       const { atMs, authority } = end;

@@ -28,7 +28,7 @@ export type TimeStampTrial =
   | { readonly ok: true; readonly atMs: number; readonly authority: string; readonly tookMs: number }
   | { readonly ok: false; readonly why: string };
 
-export interface TimeStampsPort {
+export interface TimeStampsService {
   /** In the order in which they are asked. */
   servers(): Promise<readonly TimeStampServerRow[]>;
   set(request: TimeStampServerChange, by: Actor): Promise<void>;

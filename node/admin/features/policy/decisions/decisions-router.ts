@@ -2,11 +2,11 @@
 import { z } from 'zod';
 import { actorOf, read, router } from '#node/admin/server/api/trpc.ts';
 import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
-import type { DecisionsPort } from './decisions-types.ts';
+import type { DecisionsService } from './decisions-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly decisions: DecisionsPort;
+  interface AdminServices {
+    readonly decisions: DecisionsService;
   }
 }
 
@@ -14,11 +14,11 @@ const ID_CHARS_MAX = 100;
 const MAILS_MAX = 100_000;
 const DAYS_USUAL = 90;
 
-export const decisionsProcedures = router({
+export const decisionsRouter = router({
   /** Not a query: it is written down who looked. */
   replay: read({ access: 'rules', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
-    .mutation(({ ctx, input }) => ctx.ports.decisions.replay(input, actorOf(ctx, ''))),
+    .mutation(({ ctx, input }) => ctx.services.decisions.replay(input, actorOf(ctx, ''))),
 
   compare: read({ access: 'rules', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(
@@ -27,5 +27,5 @@ export const decisionsProcedures = router({
         days: z.number().int().min(1).max(KEPT_DAYS_MAX).default(DAYS_USUAL),
       }),
     )
-    .mutation(({ ctx, input }) => ctx.ports.decisions.compare(input)),
+    .mutation(({ ctx, input }) => ctx.services.decisions.compare(input)),
 });

@@ -3,38 +3,38 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { decisionIn } from '#domain/policy/decision-record.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { AllTraces, AskGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { MOMENTS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
-import type { LookRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import type { AccessRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { RecordReader } from '#node/admin/features/policy/records/record-reader.ts';
-import { ruleBookAt } from '#node/admin/features/policy/rules/rule-set-at.ts';
+import { ruleSetAt } from '#node/admin/features/policy/rules/rule-set-at.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import type { DecisionsPort } from './decisions-types.ts';
-import { allTrials } from './merge-trials.ts';
+import type { DecisionsService } from './decisions-types.ts';
+import { mergeTrials } from './merge-trials.ts';
 
 const FIND_MS = 10_000; // A few files are opened.
 const COMPARE_MS = 60_000;
 
-interface DecisionsParts extends Pick<PortParts, 'ledger' | 'models' | 'settings'> {
-  readonly ask: AskGateways;
-  readonly traces: Pick<AllTraces, 'get'>;
+interface DecisionsDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'settings'> {
+  readonly ask: QueryGateways;
+  readonly traces: Pick<ClusterTraces, 'get'>;
   readonly reader: RecordReader;
   readonly journal: Pick<Journal, 'write'>;
   readonly nowMs: () => number;
 }
 
-export function decisionsPort(parts: DecisionsParts): DecisionsPort {
+export function decisionsService(deps: DecisionsDeps): DecisionsService {
   return {
     async replay({ spoolId }, by) {
-      const { mail } = await parts.traces.get(spoolId);
+      const { mail } = await deps.traces.get(spoolId);
       if (!mail) throw new AdminRefusal('unknown', 'No mail with this id is known.');
       if (!mail.decision) throw new AdminRefusal('not-allowed', 'Nothing is decided about this mail yet.');
-      const { found, silent } = await recordsOf(mail, parts.ask);
-      const look = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies LookRecord;
-      parts.journal.write(look);
+      const { found, silent } = await recordsOf(mail, deps.ask);
+      const look = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies AccessRecord;
+      deps.journal.write(look);
       const books = new Map<string, RuleBook>();
       const decisions = [];
       const gateways = new Map<string, string>();
@@ -42,33 +42,33 @@ export function decisionsPort(parts: DecisionsParts): DecisionsPort {
         const traced = mail.decision.recipients.filter(({ recipient }) => recipients.includes(recipient));
         if (traced.length === 0) continue;
         for (const position of positions)
-          if (!books.has(position)) books.set(position, await ruleBookAt(parts.ledger, position));
+          if (!books.has(position)) books.set(position, await ruleSetAt(deps.ledger, position));
         for (const { recipient } of traced) gateways.set(recipient, gateway);
         decisions.push({ record, traced });
       }
-      const replayed = decisions.length === 0 ? [] : await parts.reader.ask('replay', { books, decisions });
+      const replayed = decisions.length === 0 ? [] : await deps.reader.ask('replay', { books, decisions });
       return {
         spoolId,
-        recipients: replayed.map((one) => ({ ...one, gateway: gateways.get(one.recipient) ?? '' })),
+        recipients: replayed.map((item) => ({ ...item, gateway: gateways.get(item.recipient) ?? '' })),
         missing: mail.decision.recipients
           .map(({ recipient }) => recipient)
-          .filter((recipient) => !replayed.some((one) => one.recipient === recipient)),
+          .filter((recipient) => !replayed.some((item) => item.recipient === recipient)),
         silent,
       };
     },
     async compare({ mailsMax, days }) {
-      const { published, draft, version } = parts.models.policy;
+      const { published, draft, version } = deps.models.policy;
       if (!published || !draft) throw new AdminRefusal('unknown', 'There is no draft.');
-      const sinceMs = parts.nowMs() - days * DAY_MS;
-      const answers = await parts.ask({ ask: 'try-draft', version, mailsMax, sinceMs }, COMPARE_MS);
+      const sinceMs = deps.nowMs() - days * DAY_MS;
+      const answers = await deps.ask({ ask: 'try-draft', version, mailsMax, sinceMs }, COMPARE_MS);
       const tried = answers.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
       return {
-        ...allTrials(
+        ...mergeTrials(
           tried.flatMap(({ mails }) => mails ?? []),
           mailsMax,
         ),
         silent: tried.filter(({ mails }) => !mails).map(({ name }) => name),
-        keptDays: parts.settings.protect.decisionsKeptDays,
+        keptDays: deps.settings.protect.decisionsKeptDays,
       };
     },
   };
@@ -85,7 +85,7 @@ interface FoundRecord {
 
 async function recordsOf(
   { spoolId, atMs, decision }: MailTrace,
-  ask: AskGateways,
+  ask: QueryGateways,
 ): Promise<{ found: FoundRecord[]; silent: string[] }> {
   // What was held is decided again when somebody releases it.
   const acts = decision?.recipients.flatMap((recipient) => recipient.acts.map((act) => act.atMs)) ?? [];
@@ -111,9 +111,9 @@ function latest(found: readonly FoundRecord[]): FoundRecord[] {
   const taken = new Set<string>();
   return found
     .toSorted((a, b) => b.atMs - a.atMs)
-    .map((one) => {
-      const recipients = one.recipients.filter((recipient) => !taken.has(recipient));
+    .map((item) => {
+      const recipients = item.recipients.filter((recipient) => !taken.has(recipient));
       for (const recipient of recipients) taken.add(recipient);
-      return { ...one, recipients };
+      return { ...item, recipients };
     });
 }

@@ -45,7 +45,7 @@ export interface DraftComparison {
   readonly keptDays: number;
 }
 
-export interface DecisionsPort {
+export interface DecisionsService {
   /** That somebody looked is written into the trace of the mail. */
   replay(request: { readonly spoolId: string }, by: Actor): Promise<Replay>;
   compare(request: { readonly mailsMax: number; readonly days: number }): Promise<DraftComparison>;

@@ -6,12 +6,12 @@ import type { ComparedGroup, DraftComparison } from './decisions-types.ts';
 const EXAMPLES_MAX = 5;
 const GROUPS_MAX = 200; // More is not read by a person; the counts are of all.
 
-export function allTrials(
+export function mergeTrials(
   tried: readonly TriedMails[],
   mailsMax: number,
 ): Omit<DraftComparison, 'silent' | 'keptDays'> {
   const mails = tried
-    .flatMap((one) => one.mails)
+    .flatMap((item) => item.mails)
     .sort(([a], [b]) => b - a)
     .slice(0, mailsMax);
   const sinceMs = mails.at(-1)?.[0] ?? null;
@@ -35,15 +35,15 @@ export function allTrials(
     }
   }
   const unknown = new Map<string, number>();
-  for (const { asked } of tried.flatMap((one) => one.unknown).filter(counts))
-    unknown.set(asked, (unknown.get(asked) ?? 0) + 1);
+  for (const { asked: request } of tried.flatMap((item) => item.unknown).filter(counts))
+    unknown.set(request, (unknown.get(request) ?? 0) + 1);
   return {
     mails: mails.length,
     recipients: mails.reduce((sum, [, recipients]) => sum + recipients, 0),
     sinceMs,
     changed,
     groups: [...groups.values()].sort(byWeight).slice(0, GROUPS_MAX),
-    unknown: [...unknown].map(([asked, recipients]) => ({ asked, recipients })),
+    unknown: [...unknown].map(([request, recipients]) => ({ asked: request, recipients })),
   };
 }
 

@@ -3,19 +3,19 @@ import { z } from 'zod';
 import { NOTICE_KINDS, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
 import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
 import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
-import type { NoticesPort } from './notices-types.ts';
+import type { NoticesService } from './notices-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly notices: NoticesPort;
+  interface AdminServices {
+    readonly notices: NoticesService;
   }
 }
 
 const domain = line(253).min(1);
 
-export const noticesProcedures = router({
+export const noticesRouter = router({
   templates: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.notices.templates(),
+    ctx.services.notices.templates(),
   ),
 
   preview: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' })
@@ -27,13 +27,13 @@ export const noticesProcedures = router({
         kind: z.enum(NOTICE_KINDS),
       }),
     )
-    .mutation(({ ctx, input }) => ctx.ports.notices.preview(input)),
+    .mutation(({ ctx, input }) => ctx.services.notices.preview(input)),
 
   setTemplate: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, template: noticeTemplateSchema, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.notices.setTemplate)),
+    .mutation(forwardTo((services) => services.notices.setTemplate)),
 
   removeTemplate: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.notices.removeTemplate)),
+    .mutation(forwardTo((services) => services.notices.removeTemplate)),
 });

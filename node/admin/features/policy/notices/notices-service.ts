@@ -8,19 +8,19 @@ import {
   noticeTemplateStream,
 } from '#domain/partners/notices/notice-template.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { noticePreview } from './notice-preview.ts';
-import type { NoticesPort } from './notices-types.ts';
+import type { NoticesService } from './notices-types.ts';
 
-export function noticesPort(parts: PortParts & { readonly nowMs: () => number }): NoticesPort {
-  const { notices, people } = parts.models;
+export function noticesService(deps: ServiceDeps & { readonly nowMs: () => number }): NoticesService {
+  const { notices, people } = deps.models;
   return {
     async templates() {
       const templates = [...notices.templates()].map(([domain, template]) => ({ domain, template }));
       return { templates, words: NOTICE_WORDS };
     },
     async preview(request) {
-      return { ...noticePreview(request, parts.nowMs()), problems: noticeProblems(request.template) };
+      return { ...noticePreview(request, deps.nowMs()), problems: noticeProblems(request.template) };
     },
     async setTemplate({ domain: text, template }, by) {
       const domain = text === ALL_DOMAINS ? text : canonicalDomain(text);
@@ -32,11 +32,11 @@ export function noticesPort(parts: PortParts & { readonly nowMs: () => number })
         throw new AdminRefusal('malformed', `${first.language}, ${first.kind}: {${first.word}} ${why}.`);
       }
       const command = { type: 'SetNoticeTemplate', domain, template, at: by.atMs } as const;
-      await perform(parts, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
+      await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
     },
     async removeTemplate({ domain }, by) {
       const command = { type: 'RemoveNoticeTemplate', at: by.atMs } as const;
-      await perform(parts, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
+      await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
     },
   };
 }

@@ -16,7 +16,7 @@ export interface NoticePreviewRequest {
   readonly kind: NoticeKind;
 }
 
-export interface NoticesPort {
+export interface NoticesService {
   /** By mail domain, `*` for all others; `words`: what may stand in braces, first what must. */
   templates(): Promise<{
     readonly templates: readonly { readonly domain: string; readonly template: NoticeTemplate }[];

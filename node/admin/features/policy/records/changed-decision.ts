@@ -1,4 +1,5 @@
 /** What another rule book changes for one recipient of a mail that was decided: in words, and how much it matters. Pure. */
+
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { factsText } from '#domain/policy/recorded-facts.ts';
@@ -21,15 +22,15 @@ export type Effect = (typeof EFFECTS)[number];
 /** Facts about those whom rules name. */
 type Others = readonly RecipientFacts[];
 
-interface Told extends PlanResult {
+interface DecisionSummary extends PlanResult {
   /** Null: none fits. */
   readonly rule: string | null;
 }
 
 export interface Change {
   readonly effect: Effect;
-  readonly from: Told;
-  readonly to: Told;
+  readonly from: DecisionSummary;
+  readonly to: DecisionSummary;
 }
 
 /** Null: nothing changes. */
@@ -40,8 +41,8 @@ export function changeBetween(
   recipient: RecipientFacts,
   others: Others = [],
 ): Change | null {
-  const from = toldOf(before);
-  const to = toldOf(after);
+  const from = summaryOf(before);
+  const to = summaryOf(after);
   const isSame =
     factsText([before.copies, before.end, before.keysApart]) ===
     factsText([after.copies, after.end, after.keysApart]);
@@ -53,7 +54,7 @@ export function changeBetween(
   };
 }
 
-const toldOf = (plan: RecipientPlan): Told => ({ rule: plan.rule, ...describePlan(plan) });
+const summaryOf = (plan: RecipientPlan): DecisionSummary => ({ rule: plan.rule, ...describePlan(plan) });
 
 function effectOf(
   before: RecipientPlan,
@@ -82,10 +83,10 @@ function effectOf(
 
 /** An archive of the own house is no leak. */
 function isInside(address: string, mail: MailFacts, recipient: RecipientFacts, others: Others): boolean {
-  const known = [recipient, ...others].find((one) => one.address === address);
+  const known = [recipient, ...others].find((item) => item.address === address);
   if (known) return known.isOurs;
   const ours = [mail.author, recipient.isOurs ? recipient.address : null];
-  return ours.some((one) => one !== null && domainIn(one) === domainIn(address));
+  return ours.some((item) => item !== null && domainIn(item) === domainIn(address));
 }
 
 const domainIn = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();

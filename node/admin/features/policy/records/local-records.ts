@@ -7,7 +7,7 @@ import type { TriedMails } from './try-draft.ts';
 const DRAFT_WAIT_MS = 2000; // A draft that was saved on another gateway just now.
 const POLL_MS = 50;
 
-export interface HeldRecords {
+export interface LocalRecords {
   of(mail: { readonly spoolId: string; readonly aroundMs: readonly number[] }): Promise<string[]>;
   /** Undefined: the draft of this version has not come here. */
   tryDraft(trial: {
@@ -17,10 +17,10 @@ export interface HeldRecords {
   }): Promise<TriedMails | undefined>;
 }
 
-export function heldRecords(
+export function localRecords(
   reader: RecordReader,
   { policy, organisations }: Pick<ReadModels, 'policy' | 'organisations'>,
-): HeldRecords {
+): LocalRecords {
   return {
     of: async ({ spoolId, aroundMs }) => [...(await reader.ask('find', { spoolId, aroundMs }))],
     async tryDraft({ version, mailsMax, sinceMs }) {

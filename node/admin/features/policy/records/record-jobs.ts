@@ -12,7 +12,7 @@ import {
   replayDecision,
   type TracedDecision,
 } from './replay-decision.ts';
-import { type DraftTrial, draftTrier, type TriedMails } from './try-draft.ts';
+import { type DraftTrial, draftEvaluator, type TriedMails } from './try-draft.ts';
 
 /** A record is written some moments after its decision, and both may wait for a busy disk. */
 const AROUND_MS = 300_000;
@@ -39,7 +39,7 @@ export type RecordJob = {
   [Name in keyof RecordJobs]: { readonly do: Name; readonly params: RecordJobs[Name][0] };
 }[keyof RecordJobs];
 
-export async function doRecordJob(job: RecordJob, layout: ReadLayout): Promise<unknown> {
+export async function runRecordJob(job: RecordJob, layout: ReadLayout): Promise<unknown> {
   if (job.do === 'replay') {
     return job.params.decisions.flatMap(({ record, traced }) =>
       replayDecision(decisionIn(record), job.params.books, traced),
@@ -81,7 +81,7 @@ async function tryDraft(
   trial: DraftTrial,
   linesOf: LinesOf,
 ): Promise<TriedMails> {
-  const trier = draftTrier(trial);
+  const trier = draftEvaluator(trial);
   for (const file of files.toReversed()) {
     const lines = await linesOf(file);
     if (!lines.reverse().every((line) => trier.take(line))) break;

@@ -118,6 +118,6 @@ function differencesOf(then: RecipientPlan, now: RecipientPlan, trace: TracedDec
   }
   const differing = pairs.filter(([, before, after]) => before !== after);
   // The whole plan differs, too, where a part of it does.
-  const told = differing.length > 1 ? differing.filter(([what]) => what !== 'details') : differing;
-  return told.map(([what, before, after]) => ({ what, before, now: after }));
+  const relevant = differing.length > 1 ? differing.filter(([what]) => what !== 'details') : differing;
+  return relevant.map(([what, before, after]) => ({ what, before, now: after }));
 }

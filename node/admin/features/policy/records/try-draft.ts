@@ -58,7 +58,7 @@ export interface UnknownRecipient {
   readonly asked: string;
 }
 
-export interface Trier {
+export interface DraftEvaluator {
   /** False: it has seen enough. `line`: a record. */
   take(line: string): boolean;
   result(): TriedMails;
@@ -74,7 +74,7 @@ const bookOf = (book: RuleBook): Book => ({
   commands: commandsInForce(book.commands),
 });
 
-export function draftTrier({ published, draft, others, mailsMax, sinceMs }: DraftTrial): Trier {
+export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: DraftTrial): DraftEvaluator {
   const inForce = bookOf(published);
   const drafted = bookOf(draft);
   const schema = schemaOfBook(draft);
@@ -104,16 +104,16 @@ export function draftTrier({ published, draft, others, mailsMax, sinceMs }: Draf
       try {
         if (record.words < schema) throw new NotRecorded('*');
         const before = decided(inForce, viewFor(inForce, own));
-        const asked = viewFor(drafted, own);
-        const named = othersNamed(drafted.compiled, asked.mail, recipient, view.past, ['forward']);
-        const stranger = named.find((address) => !own.others?.some((one) => one.address === address));
+        const request = viewFor(drafted, own);
+        const named = othersNamed(drafted.compiled, request.mail, recipient, view.past, ['forward']);
+        const stranger = named.find((address) => !own.others?.some((item) => item.address === address));
         if (stranger !== undefined) throw new NotRecorded(stranger);
-        const after = decided(drafted, asked);
+        const after = decided(drafted, request);
         const change = changeBetween(before, after, view.mail, recipient, own.others);
         if (!change) continue;
         const looksForKey =
           recipient.keySearch === undefined &&
-          keysAskedFor(drafted.compiled, asked.mail, recipient, view.past).length > 0;
+          keysAskedFor(drafted.compiled, request.mail, recipient, view.past).length > 0;
         changed.set(key, { ...place, change: indexOf(change), looksForKey });
       } catch (error) {
         if (!(error instanceof NotRecorded)) throw error;

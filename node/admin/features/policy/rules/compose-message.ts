@@ -15,7 +15,7 @@ interface Entity {
   readonly after: string;
 }
 
-export function composeMail(mail: DryRunMail, hostname: string): Octets {
+export function composeMessage(mail: DryRunMail, hostname: string): Octets {
   const { before, after } = mail.encrypted ? ENCRYPTED : signed(mail, withAttachments(mail, textOf(mail)));
   const start = octetsOf(Buffer.from(headerOf(mail, hostname) + before));
   const end = octetsOf(Buffer.from(after));

@@ -19,21 +19,21 @@ import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import type { TriedCopy, TriedKey } from './policy-types.ts';
 import { describeCopy } from './result-text.ts';
 
-export interface TriedParts {
+export interface TriedDeps {
   readonly mail: ClassifiedMail;
   readonly facts: FactsAnswer;
   readonly book: RuleBook;
   readonly ask: Ask;
 }
 
-export async function triedCopies(plan: RecipientPlan, parts: TriedParts): Promise<TriedCopy[]> {
+export async function dryRunCopies(plan: RecipientPlan, deps: TriedDeps): Promise<TriedCopy[]> {
   return Promise.all(
     plan.copies.map(async (copy) => ({
       deliverTo: copy.deliverTo,
       ...describeCopy(copy),
-      encryptsWith: recipientKey(copy.protectFor ?? plan.recipient, copy, parts.facts),
-      signsWith: await signerKey(copy, parts),
-      header: await headerOutside(copy, plan, parts),
+      encryptsWith: recipientKey(copy.protectFor ?? plan.recipient, copy, deps.facts),
+      signsWith: await signerKey(copy, deps),
+      header: await headerOutside(copy, plan, deps),
     })),
   );
 }
@@ -51,7 +51,7 @@ const openPgpKey = (owner: string, fingerprint = ''): TriedKey => ({
 });
 
 function recipientKey(address: string, { protection }: Copy, facts: FactsAnswer): TriedKey | null {
-  const known = facts.recipients.find((one) => one.address === address);
+  const known = facts.recipients.find((item) => item.address === address);
   const keys = protection.toClient ? known?.client : known;
   if (protection.encrypt === 'smime' && keys?.certificate) return smimeKey(keys.certificate);
   if (protection.encrypt === 'openpgp' && keys?.openPgpKey)
@@ -60,7 +60,7 @@ function recipientKey(address: string, { protection }: Copy, facts: FactsAnswer)
 }
 
 /** Null also of one that would be made. */
-async function signerKey({ protection }: Copy, { mail, ask }: TriedParts): Promise<TriedKey | null> {
+async function signerKey({ protection }: Copy, { mail, ask }: TriedDeps): Promise<TriedKey | null> {
   const { sign: method, signAs } = protection;
   const { author: address } = mail.facts;
   if (method === null || address === null) return null;
@@ -73,7 +73,7 @@ async function signerKey({ protection }: Copy, { mail, ask }: TriedParts): Promi
 async function headerOutside(
   copy: Copy,
   { recipient }: RecipientPlan,
-  { mail, book, ask }: TriedParts,
+  { mail, book, ask }: TriedDeps,
 ): Promise<TriedCopy['header']> {
   const { sign, encrypt, headers } = copy.protection;
   if (copy.verify || encrypt === 'pdf' || encrypt === 'webmail') return null;

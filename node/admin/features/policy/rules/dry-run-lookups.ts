@@ -2,16 +2,16 @@
  * What a dry run is answered. It asks for keys exactly as the mail line does; it never makes any.
  */
 
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { AnswerPdfPassword } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
-import { askingNobody } from './offline-key-search.ts';
+import { offlineKeySearch } from './offline-key-search.ts';
 
 type Asked = Parameters<typeof answersTo>[0];
 
-export function trialAnswers(
-  { models, settings, nowMs }: Pick<PortParts, 'models' | 'settings'> & Pick<Asked, 'nowMs'>,
+export function dryRunLookups(
+  { models, settings, nowMs }: Pick<ServiceDeps, 'models' | 'settings'> & Pick<Asked, 'nowMs'>,
   judge: Asked['judge'],
   people: Asked['directory'],
 ) {
@@ -31,7 +31,7 @@ export function trialAnswers(
     mailbox: async () => {
       throw new Error('the dry run fills no mailbox');
     },
-    search: askingNobody(models),
+    search: offlineKeySearch(models),
     keepFound: async () => {},
     timeStamp: async () => {
       throw new Error('the dry run signs nothing');

@@ -19,21 +19,21 @@ import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
-import { composeMail } from './compose-message.ts';
-import { triedCopies } from './dry-run-copies.ts';
-import { type TriedBook, trialBooks } from './dry-run-rule-sets.ts';
+import { composeMessage } from './compose-message.ts';
+import { dryRunCopies } from './dry-run-copies.ts';
+import { type CandidateRuleSet, dryRunRuleSets } from './dry-run-rule-sets.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
-import { readMailFile } from './read-message-file.ts';
+import { readMessageFile } from './read-message-file.ts';
 import { describePlan } from './result-text.ts';
 
 export interface Trial {
   readonly mail: DryRunMail | DryRunFile;
-  readonly tried: TriedBook;
+  readonly tried: CandidateRuleSet;
   readonly hostname: string;
   readonly atMs: number;
 }
 
-export type TrialEnd =
+export type DryRunResult =
   /** It is no mail, or not all of its envelope is known. */
   | { readonly kind: 'refused'; readonly reason: string }
   /** Its structure is beyond the limits: nobody's rule is asked. */
@@ -46,18 +46,18 @@ export type TrialEnd =
         /** Whose rules decided. */
         readonly organisation: string | undefined;
         readonly signs: boolean;
-        readonly told: DryRunDecision;
+        readonly decision: DryRunDecision;
       }[];
     };
 
 /** `ask` must answer without making or recording anything. */
-export async function tryMail({ mail, tried, hostname, atMs }: Trial, ask: Ask): Promise<TrialEnd> {
+export async function dryRunMessage({ mail, tried, hostname, atMs }: Trial, ask: Ask): Promise<DryRunResult> {
   const arrived = 'bytes' in mail ? arrivedFile(mail) : arrivedStated(mail, hostname);
   if (typeof arrived === 'string') return { kind: 'refused', reason: arrived };
   const parsed = parseMail(asSpooled(arrived, mail, hostname, mail.receivedAtMs ?? atMs));
   if (parsed.kind === 'failed')
     return { kind: 'held', reason: `${parsed.name}: ${parsed.detail}`, recipients: arrived.recipients };
-  const found = await classify(parsed.mail, trialBooks(tried, ask), (addresses) =>
+  const found = await classify(parsed.mail, dryRunRuleSets(tried, ask), (addresses) =>
     ask('people', { addresses }),
   );
   const results = mail.zone === 'outside' ? writtenResults(parsed.mail.entity.header, hostname) : null;
@@ -67,7 +67,7 @@ export async function tryMail({ mail, tried, hostname, atMs }: Trial, ask: Ask):
   const looksAt = new Map<string, readonly string[]>();
   for (const [address, methods] of keysToFind(classified.mail, bookOf))
     looksAt.set(address, (await ask('keySources', { address, methods })).sources);
-  const parts = { mail: classified.mail, facts: classified.facts, ask };
+  const deps = { mail: classified.mail, facts: classified.facts, ask };
   const recipients = planMail(classified.mail, bookOf).map(async (plan) => {
     const { book } = bookOf(plan.recipient);
     const recipient = recipientFacts.get(plan.recipient);
@@ -75,7 +75,7 @@ export async function tryMail({ mail, tried, hostname, atMs }: Trial, ask: Ask):
     const direction = directionOf(facts.zone, recipient.isOurs);
     // The first two reasons, direction and rule, have fields of their own.
     const actionCodes = [...lookedFor(looksAt.get(plan.recipient) ?? []), ...plan.reasons.slice(2)];
-    const told: DryRunDecision = {
+    const decision: DryRunDecision = {
       recipient: plan.recipient,
       direction,
       rule: plan.rule,
@@ -84,11 +84,11 @@ export async function tryMail({ mail, tried, hostname, atMs }: Trial, ask: Ask):
       // What is not ours to pass on is asked of no rule.
       reasons:
         direction === 'relay' ? [] : explainRules(book, mailAsAsked(facts, plan), recipient).map(askedRule),
-      copies: await triedCopies(plan, { ...parts, book }),
+      copies: await dryRunCopies(plan, { ...deps, book }),
       ...describePlan(plan),
     };
     const signs = wantsKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
-    return { organisation: recipient.organisation, signs, told };
+    return { organisation: recipient.organisation, signs, decision };
   });
   return { kind: 'decided', author: facts.author, recipients: await Promise.all(recipients) };
 }
@@ -116,13 +116,13 @@ interface Arrived {
 }
 
 const arrivedStated = (mail: DryRunMail, hostname: string): Arrived => ({
-  octets: composeMail(mail, hostname),
+  octets: composeMessage(mail, hostname),
   sender: mail.sender === '' ? null : mail.sender,
   recipients: mail.recipients,
 });
 
 function arrivedFile({ bytes, sender, recipients }: DryRunFile): Arrived | string {
-  const file = readMailFile(bytes);
+  const file = readMessageFile(bytes);
   if (typeof file === 'string') return file;
   const wanted = recipients.length > 0 ? recipients : file.recipients;
   if (wanted.length === 0) return 'The mail names no recipient: say for whom it is tried.';
@@ -131,7 +131,7 @@ function arrivedFile({ bytes, sender, recipients }: DryRunFile): Arrived | strin
 
 /** With the fields that `receive` puts in front. */
 function asSpooled(
-  { octets, sender, recipients }: Arrived,
+  { octets: bytes, sender, recipients }: Arrived,
   { zone, listener, tls, device }: DryRunMail | DryRunFile,
   hostname: string,
   receivedAtMs: number,
@@ -159,11 +159,11 @@ function asSpooled(
     requireTls: false,
     dsn: {},
   };
-  const head = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
+  const head = Buffer.from(bytes.slice(0, Math.min(bytes.sizeBytes, HEADER_BYTES_MAX)));
   const end = new HeaderEnd().find(head);
   const facts = readHeader(end === -1 ? head : head.subarray(0, end));
   const made = makeFields(facts, hostname, spoolId, envelope, session);
-  const whole = joinOctets([octetsOf(made.bytes), octets]);
+  const whole = joinOctets([octetsOf(made.bytes), bytes]);
   const { messageIdMade } = made;
   return {
     header: { v: 1, spoolId, envelope, session, sizeBytes: whole.sizeBytes, messageIdMade },

@@ -3,19 +3,19 @@ import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.t
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { Ask, AskFacts, DecidingBook } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
-export interface TriedBook {
+export interface CandidateRuleSet {
   /** The organisation whose book it is; null: the common one. */
   readonly owner: string | null;
   readonly book: RuleBook;
 }
 
-export function trialBooks(
-  { owner, book }: TriedBook,
+export function dryRunRuleSets(
+  { owner, book }: CandidateRuleSet,
   ask: Ask,
 ): AskFacts<{ readonly book: CompiledRuleBook }> {
   const tried = { book: compileRuleBook(book) };
-  return async (question) => {
-    const facts = await ask('facts', { ...question, ruleBooks: [] });
+  return async (query) => {
+    const facts = await ask('facts', { ...query, ruleBooks: [] });
     const policyFor = ({ organisation, position }: DecidingBook): { readonly book: CompiledRuleBook } => {
       const inForce = facts.newRuleBooks.find((sent) => sent.position === position);
       if (!inForce) throw new Error('facts without their rule book');

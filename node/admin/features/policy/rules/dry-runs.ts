@@ -3,8 +3,8 @@
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { PoolOptions } from '#node/mail/protect/workers/worker-pool.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
-import type { Trial, TrialEnd } from './dry-run-message.ts';
-import type { TriedBook } from './dry-run-rule-sets.ts';
+import type { DryRunResult, Trial } from './dry-run-message.ts';
+import type { CandidateRuleSet } from './dry-run-rule-sets.ts';
 import type { DryRunFile, DryRunMail } from './policy-types.ts';
 
 const MEMORY_MB = 256; // Facts of a mail of 100 MB; its octets are not counted.
@@ -12,7 +12,10 @@ const TIMEOUT_MS = 20_000; // Longer than any mail takes; an operator waits for 
 
 export interface DryRuns {
   /** Rejects with `AdminRefusal` when the mail cannot be tried. */
-  run(mail: DryRunMail | DryRunFile, tried: TriedBook): Promise<Exclude<TrialEnd, { kind: 'refused' }>>;
+  run(
+    mail: DryRunMail | DryRunFile,
+    tried: CandidateRuleSet,
+  ): Promise<Exclude<DryRunResult, { kind: 'refused' }>>;
   stop(): Promise<void>;
 }
 
@@ -22,7 +25,7 @@ export function dryRuns(
   hostname: string,
   nowMs: () => number,
 ): DryRuns {
-  const pool = workerPool<Trial, TrialEnd>({
+  const pool = workerPool<Trial, DryRunResult>({
     entry: new URL('./dry-run-worker.ts', import.meta.url),
     workers: 0, // None waits for work.
     perWorkerMax: 1,

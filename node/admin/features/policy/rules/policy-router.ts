@@ -18,12 +18,12 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { PolicyPort } from './policy-types.ts';
+import type { PolicyService } from './policy-types.ts';
 import { readRuleSource, ruleSourceOf } from './rule-source.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly policy: PolicyPort;
+  interface AdminServices {
+    readonly policy: PolicyService;
   }
 }
 
@@ -100,7 +100,7 @@ const KINDS_ON_PAGE = Object.fromEntries(
   Object.entries(CONDITION_KINDS).map(([kind, { field, begin, texts }]) => [kind, { field, begin, texts }]),
 ) as unknown as Readonly<Record<keyof typeof CONDITION_KINDS, KindOnPage>>;
 
-export const policyProcedures = router({
+export const policyRouter = router({
   conditions: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
     () => KINDS_ON_PAGE,
   ),
@@ -108,8 +108,8 @@ export const policyProcedures = router({
   state: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ organisation }).optional())
     .query(async ({ ctx, input }) => {
-      const state = await ctx.ports.policy.state(input);
-      const names = await ctx.ports.directory.names();
+      const state = await ctx.services.policy.state(input);
+      const names = await ctx.services.directory.names();
       return {
         ...state,
         published: state.published && { ...state.published, ...readable(state.published.book, names) },
@@ -120,14 +120,14 @@ export const policyProcedures = router({
   /** YAML as an operator wrote it → the book, or what is wrong with the line of each problem. */
   checkSource: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ source: z.string().max(SOURCE_CHARS_MAX) }))
-    .mutation(async ({ ctx, input }) => readRuleSource(input.source, await ctx.ports.directory.names())),
+    .mutation(async ({ ctx, input }) => readRuleSource(input.source, await ctx.services.directory.names())),
 
   /** A book from the structured editor, perhaps unfinished → its YAML, and what is wrong with it. */
   sourceOf: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ book: z.record(z.string(), z.unknown()) }))
     .mutation(async ({ ctx, input }) => {
       const source = ruleSourceOf(input.book);
-      const { problems, doubts } = readRuleSource(source, await ctx.ports.directory.names());
+      const { problems, doubts } = readRuleSource(source, await ctx.services.directory.names());
       return { source, problems, doubts };
     }),
 
@@ -137,16 +137,16 @@ export const policyProcedures = router({
       const message = firstProblem(input.book);
       if (message !== null) throw new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
       const { reason: why, ...draft } = input;
-      await ctx.ports.policy.saveDraft(draft, actorOf(ctx, why));
+      await ctx.services.policy.saveDraft(draft, actorOf(ctx, why));
     }),
 
   discardDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ organisation, version, reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.policy.discardDraft)),
+    .mutation(forwardTo((services) => services.policy.discardDraft)),
 
   publish: change({ access: 'rules', scope: 'organisation', discloses: 'nothing', approval: 'publish-rules' })
     .input(z.strictObject({ organisation, version, reason }))
-    .mutation(forwardTo((ports) => ports.policy.publish)),
+    .mutation(forwardTo((services) => services.policy.publish)),
 
   /** The draft comes into force by itself at `fromMs`; null calls that off. */
   schedule: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
@@ -158,29 +158,32 @@ export const policyProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.policy.schedule)),
+    .mutation(forwardTo((services) => services.policy.schedule)),
 
   /** What `undo` would put into force; null: nothing. */
   before: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ organisation }))
     .query(async ({ ctx, input }) => {
-      const book = await ctx.ports.policy.before(input);
-      return book && { book, ...readable(book, await ctx.ports.directory.names()) };
+      const book = await ctx.services.policy.before(input);
+      return book && { book, ...readable(book, await ctx.services.directory.names()) };
     }),
 
   undo: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ organisation, version, reason }))
-    .mutation(forwardTo((ports) => ports.policy.undo)),
+    .mutation(forwardTo((services) => services.policy.undo)),
 
   explain: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(z.strictObject({ organisation, mail: dryRunMail, book }))
-    .mutation(({ ctx, input }) => ctx.ports.policy.explain(input)),
+    .mutation(({ ctx, input }) => ctx.services.policy.explain(input)),
 
   /** The same for a message file. */
   explainFile: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(z.strictObject({ organisation, file: dryRunFile, book }))
     .mutation(({ ctx, input: { file, ...chosen } }) => {
       const { base64, ...way } = file;
-      return ctx.ports.policy.explain({ mail: { ...way, bytes: Buffer.from(base64, 'base64') }, ...chosen });
+      return ctx.services.policy.explain({
+        mail: { ...way, bytes: Buffer.from(base64, 'base64') },
+        ...chosen,
+      });
     }),
 });

@@ -3,21 +3,21 @@
 import { directionOf } from '#domain/policy/facts.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
 import { type RuleBookCommand, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
-import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { SavedRuleBook } from '#projections/policy.ts';
 import type { DryRuns } from './dry-runs.ts';
-import type { PolicyPort } from './policy-types.ts';
+import type { PolicyService } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
-import { ruleBookAt } from './rule-set-at.ts';
+import { ruleSetAt } from './rule-set-at.ts';
 
-export function policyPort(parts: PortParts, dryRuns: Pick<DryRuns, 'run'>): PolicyPort {
-  const { policy } = parts.models;
+export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>): PolicyService {
+  const { policy } = deps.models;
   const known = (organisation: string | undefined): string | null =>
-    organisation === undefined ? null : knownOrganisation(parts.models, organisation);
+    organisation === undefined ? null : knownOrganisation(deps.models, organisation);
   /** The stream of the book, if nobody has changed it since `version`. */
   const unchanged = (organisation: string | undefined, version: number): string => {
     const owner = known(organisation);
@@ -38,15 +38,15 @@ export function policyPort(parts: PortParts, dryRuns: Pick<DryRuns, 'run'>): Pol
     const saved = policy.of(known(organisation));
     // A draft that is saved while the approval is looked up is not the approved one.
     const exact = { ...command, seen: saved.draft?.savedAtMs };
-    const carryOut = () => perform(parts, ruleBookDecider, stream, exact, by);
+    const run = () => perform(deps, ruleBookDecider, stream, exact, by);
     const about = consentAbout(command, saved);
-    if (about === null) await carryOut();
+    if (about === null) await run();
     else {
-      const deed = {
+      const action = {
         about: { ...about, ...(organisation && { organisation }) },
         exactly: { stream, version },
       };
-      await withConsent(parts, { act: 'publish-rules', ...deed }, by, carryOut);
+      await withApproval(deps, { act: 'publish-rules', ...action }, by, run);
     }
   };
   return {
@@ -65,11 +65,11 @@ export function policyPort(parts: PortParts, dryRuns: Pick<DryRuns, 'run'>): Pol
     async saveDraft({ organisation, book, version }, by) {
       const stream = unchanged(organisation, version);
       const command = { type: 'SaveRuleBookDraft' as const, book, at: by.atMs };
-      await perform(parts, ruleBookDecider, stream, command, by);
+      await perform(deps, ruleBookDecider, stream, command, by);
     },
     async discardDraft({ organisation, version }, by) {
       const stream = unchanged(organisation, version);
-      await perform(parts, ruleBookDecider, stream, { type: 'DiscardRuleBookDraft', at: by.atMs }, by);
+      await perform(deps, ruleBookDecider, stream, { type: 'DiscardRuleBookDraft', at: by.atMs }, by);
     },
     async publish({ organisation, version }, by) {
       await putIntoForce({ organisation, version }, { type: 'PublishRuleBookDraft', at: by.atMs }, by);
@@ -79,12 +79,12 @@ export function policyPort(parts: PortParts, dryRuns: Pick<DryRuns, 'run'>): Pol
     },
     async before({ organisation }) {
       const { before } = policy.of(known(organisation));
-      return before === null ? null : ruleBookAt(parts.ledger, before.toString());
+      return before === null ? null : ruleSetAt(deps.ledger, before.toString());
     },
     async undo(request, by) {
       await putIntoForce(request, { type: 'UndoRuleBook', at: by.atMs }, by);
     },
-    explain: (request) => explain(parts, dryRuns, known(request.organisation), request),
+    explain: (request) => explain(deps, dryRuns, known(request.organisation), request),
   };
 }
 
@@ -102,17 +102,17 @@ function consentAbout(
 }
 
 async function explain(
-  parts: PortParts,
+  deps: ServiceDeps,
   dryRuns: Pick<DryRuns, 'run'>,
   owner: string | null,
-  { isScoped = false, mail, book }: Parameters<PolicyPort['explain']>[0],
-): ReturnType<PolicyPort['explain']> {
-  const { policy } = parts.models;
+  { isScoped = false, mail, book }: Parameters<PolicyService['explain']>[0],
+): ReturnType<PolicyService['explain']> {
+  const { policy } = deps.models;
   const saved = policy.of(owner);
   const chosen = (book === 'draft' ? saved.draft : (saved.published ?? policy.published))?.book;
   if (!chosen)
     throw new AdminRefusal('unknown', book === 'draft' ? 'There is no draft.' : 'There are no rules.');
-  const { sizeBytesMax } = { ...parts.settings.receive, ...parts.models.door.limits };
+  const { sizeBytesMax } = { ...deps.settings.receive, ...deps.models.door.limits };
   if ('sizeBytes' in mail && mail.sizeBytes > sizeBytesMax) {
     const most = `The gateway takes mails up to ${sizeBytesMax} octets.`;
     throw new AdminRefusal('not-allowed', most);
@@ -120,7 +120,7 @@ async function explain(
   const sender = mail.sender === '' ? '' : addressOf(mail.sender);
   const recipients = [...new Set(mail.recipients.map(addressOf))];
   const end = await dryRuns.run({ ...mail, sender, recipients }, { owner, book: chosen });
-  const { people } = parts.models;
+  const { people } = deps.models;
   if (end.kind === 'held') {
     return end.recipients.map((recipient) => ({
       recipient,
@@ -131,16 +131,16 @@ async function explain(
   }
   const { author } = end;
   // What another organisation would do with the mail is nobody else's business.
-  if (isScoped && end.recipients.some((one) => one.organisation !== owner))
+  if (isScoped && end.recipients.some((item) => item.organisation !== owner))
     throw new AdminRefusal('unknown', 'The rules of your organisation do not decide about this mail.');
-  return end.recipients.map(({ signs, told }) => {
-    if (!signs || author === null || people.mayHaveSeat(author)) return told;
+  return end.recipients.map(({ signs, decision }) => {
+    if (!signs || author === null || people.mayHaveSeat(author)) return decision;
     // As the mail line finds it out when it looks for keys to sign with.
     const step = reason('step.notSigned', { cause: reason('cause.noSeat', { address: author }) });
     const result = describePlan({
       end: { kind: 'back-to-sender', failure: 'sender-key-missing', text: '' },
       copies: [],
     });
-    return { ...told, actions: [formatReason(step)], actionCodes: [step], copies: [], ...result };
+    return { ...decision, actions: [formatReason(step)], actionCodes: [step], copies: [], ...result };
   });
 }

@@ -110,7 +110,7 @@ interface Whose {
   readonly organisation?: string | undefined;
 }
 
-export interface PolicyPort {
+export interface PolicyService {
   state(request?: Whose): Promise<RuleBookState>;
   saveDraft(request: Whose & { book: RuleBook; version: number }, by: Actor): Promise<void>;
   discardDraft(request: Whose & { version: number }, by: Actor): Promise<void>;

@@ -3,12 +3,12 @@
  * A draft whose time passed while no change was possible is published as soon as one is.
  */
 import { ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
-type Parts = Pick<PortParts, 'ledger' | 'models'> & { readonly nowMs: () => number };
+type Deps = Pick<ServiceDeps, 'ledger' | 'models'> & { readonly nowMs: () => number };
 
-export async function publishDue({ ledger, models, nowMs }: Parts): Promise<void> {
+export async function publishDue({ ledger, models, nowMs }: Deps): Promise<void> {
   for (const { owner, schedule, version } of [...models.policy.scheduled()]) {
     const atMs = nowMs();
     if (atMs < schedule.fromMs) continue;

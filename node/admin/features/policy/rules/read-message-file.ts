@@ -22,7 +22,7 @@ const OUTLOOK = Buffer.from('d0cf11e0a1b11ae1', 'hex');
 const UTF8_MARK = Buffer.from('efbbbf', 'hex');
 
 /** A text is what is wrong with it, for the operator. */
-export function readMailFile(given: Uint8Array): ReadFile | string {
+export function readMessageFile(given: Uint8Array): ReadFile | string {
   // An editor may have put the mark of UTF-8 in front.
   const file = UTF8_MARK.equals(given.subarray(0, UTF8_MARK.length))
     ? given.subarray(UTF8_MARK.length)

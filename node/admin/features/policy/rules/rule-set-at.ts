@@ -5,7 +5,7 @@ import { RULE_BOOK_STREAM, type RuleBookEvent, ruleBookDecider } from '#domain/p
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-export async function ruleBookAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleBook> {
+export async function ruleSetAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleBook> {
   const [event] = await ledger.read(BigInt(position), 1);
   const isRules = event?.stream === RULE_BOOK_STREAM || event?.stream.startsWith(`${RULE_BOOK_STREAM}/`);
   const change = event && isRules ? decodeEvent<RuleBookEvent>(ruleBookDecider, event) : null;

@@ -1,13 +1,13 @@
 /** The alarms about this gateway's backups. */
 import type { AlarmSource, ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
-import { backupStanding } from './backup-status.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { backupStatus } from './backup-status.ts';
 
 const COMMON = { severity: 'amber', page: '/system/backup', of: 'gateway', isUrgent: true } as const;
 
-export function backupAlarms(parts: Pick<PortParts, 'models' | 'settings'>): AlarmSource {
+export function backupAlarms(parts: Pick<ServiceDeps, 'models' | 'settings'>): AlarmSource {
   return (nowMs) => {
-    const { failed, isOld } = backupStanding(parts, nowMs);
+    const { failed, isOld } = backupStatus(parts, nowMs);
     const alarms: ToldAlarm[] = [];
     const end = failed?.end;
     if (end?.outcome === 'failed') {

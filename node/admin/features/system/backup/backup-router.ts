@@ -4,11 +4,11 @@ import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
-import type { BackupPort } from './backup-types.ts';
+import type { BackupService } from './backup-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly backups: BackupPort;
+  interface AdminServices {
+    readonly backups: BackupService;
   }
 }
 
@@ -27,13 +27,13 @@ const target = z.discriminatedUnion('kind', [
   }),
 ]);
 
-export const backupProcedures = router({
+export const backupRouter = router({
   state: read({ access: 'backup', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.backups.state(),
+    ctx.services.backups.state(),
   ),
 
   stored: read({ access: 'backup', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.backups.stored(),
+    ctx.services.backups.stored(),
   ),
 
   set: change({
@@ -53,13 +53,13 @@ export const backupProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.backups.set)),
+    .mutation(forwardTo((services) => services.backups.set)),
 
   start: change({ access: 'backup', scope: 'gateway', discloses: { recordedAs: 'BackupBegun' } })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.ports.backups.start(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.backups.start(actorOf(ctx, input.reason))),
 
   supportBundle: read({ access: 'backup', scope: 'gateway', past: false, discloses: dataExport() }).query(
-    ({ ctx }) => ctx.ports.backups.supportBundle(),
+    ({ ctx }) => ctx.services.backups.supportBundle(),
   ),
 });

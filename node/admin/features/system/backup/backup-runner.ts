@@ -6,57 +6,62 @@ import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backu
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import type { RestoreNote } from '#node/admin/backup/restore-backup.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  perform,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { backupStanding } from './backup-status.ts';
+import { backupStatus } from './backup-status.ts';
 import type { BackupProgress } from './backup-types.ts';
 import { makeBackup } from './make-backup.ts';
 
 const SECOND_MS = 1000; // Names have no finer time.
 
-type Parts = PortParts & { readonly nowMs: () => number };
+type Deps = ServiceDeps & { readonly nowMs: () => number };
 
 export type BackupRunner = Pick<Runner, 'progress' | 'start' | 'look' | 'stop'>;
 
-export const backupRunner = (parts: Parts): BackupRunner => new Runner(parts);
+export const backupRunner = (deps: Deps): BackupRunner => new Runner(deps);
 
 class Runner {
   progress: BackupProgress | null = null;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #stopping = new AbortController();
   /** Ends that the log has not taken yet, by name. */
   readonly #ends = new Map<string, BackupEnd>();
   #running: Promise<void> | null = null;
   #looking: Promise<void> = Promise.resolve();
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   /** Whether something is due, now. */
   look(): void {
     this.#looking = this.#looking
       .then(() => this.#doWhatIsDue())
-      .catch((error: Error) => this.#parts.log.warn({ problem: error.message }, 'the backup has to wait'));
+      .catch((error: Error) => this.#deps.log.warn({ problem: error.message }, 'the backup has to wait'));
   }
 
   async start(by: Actor): Promise<{ name: string }> {
     if (this.#running)
       throw new AdminRefusal('conflict', 'A backup of this gateway is being made. Wait for its end.');
-    const begun = this.#begin(by);
-    this.#running = begun
+    const started = this.#begin(by);
+    this.#running = started
       .then(
         ({ finish }) => finish(),
         () => {}, // Told to the caller.
       )
       .catch((error: Error) =>
-        this.#parts.log.warn({ problem: error.message }, 'end of a backup not recorded'),
+        this.#deps.log.warn({ problem: error.message }, 'end of a backup not recorded'),
       )
       .finally(() => {
         this.progress = null;
         this.#running = null;
       });
-    return { name: (await begun).name };
+    return { name: (await started).name };
   }
 
   async stop(): Promise<void> {
@@ -66,28 +71,30 @@ class Runner {
   }
 
   async #begin(by: Actor): Promise<{ name: string; finish(): Promise<void> }> {
-    const parts = this.#parts;
-    const [{ node }] = await Promise.all([parts.ledger.identity(), seen(parts)]).catch((error: Error) => {
-      throw unavailable(error);
-    });
-    const { backups } = parts.models;
+    const deps = this.#deps;
+    const [{ node }] = await Promise.all([deps.ledger.identity(), awaitReadModels(deps)]).catch(
+      (error: Error) => {
+        throw toRefusal(error);
+      },
+    );
+    const { backups } = deps.models;
     const plan = backups.planned?.plan;
     if (!plan)
       throw new AdminRefusal('not-allowed', 'Set up backups first: a public key, and where they go.');
-    const gateway = parts.settings.node;
+    const gateway = deps.settings.node;
     let madeAtMs = by.atMs;
     while (backups.runs.some((run) => run.name === backupName(node, madeAtMs))) madeAtMs += SECOND_MS;
     const name = backupName(node, madeAtMs);
     const command = { type: 'BeginBackup', gateway, keys: plan.keys, place: placeOf(plan.target) } as const;
-    await perform(parts, backupDecider, backupStream(name), { ...command, at: by.atMs }, by);
+    await perform(deps, backupDecider, backupStream(name), { ...command, at: by.atMs }, by);
     const onProgress = (progress: BackupProgress): void => {
       this.progress = progress;
     };
     onProgress({ name, step: 'storing', doneBytes: 0, sizeBytes: null });
     const finish = async (): Promise<void> => {
       const { signal } = this.#stopping;
-      const end = await makeBackup(parts, { plan, name, node, madeAtMs, signal, onProgress });
-      parts.log['problem' in end ? 'error' : 'info']({ backup: name, ...end }, 'backup ended');
+      const end = await makeBackup(deps, { plan, name, node, madeAtMs, signal, onProgress });
+      deps.log['problem' in end ? 'error' : 'info']({ backup: name, ...end }, 'backup ended');
       this.#ends.set(name, end);
       await this.#recordEnd(name);
     };
@@ -95,36 +102,30 @@ class Runner {
   }
 
   async #doWhatIsDue(): Promise<void> {
-    const { models, settings, nowMs } = this.#parts;
+    const { models, settings, nowMs } = this.#deps;
     const isFree = (): boolean => !this.#running && !this.#stopping.signal.aborted;
     if (isFree()) await this.#recordRestore();
     if (!isFree()) return;
     for (const { name, end } of models.backups.of(settings.node)) if (!end) await this.#recordEnd(name);
-    const { nextAtMs } = backupStanding(this.#parts, nowMs());
+    const { nextAtMs } = backupStatus(this.#deps, nowMs());
     if (isFree() && nextAtMs !== null && nextAtMs <= nowMs()) await this.start(this.#system('by the plan'));
   }
 
   async #recordEnd(name: string): Promise<void> {
     const by = this.#system('');
     const end = this.#ends.get(name) ?? { outcome: 'interrupted' };
-    await perform(
-      this.#parts,
-      backupDecider,
-      backupStream(name),
-      { type: 'EndBackup', end, at: by.atMs },
-      by,
-    );
+    await perform(this.#deps, backupDecider, backupStream(name), { type: 'EndBackup', end, at: by.atMs }, by);
     this.#ends.delete(name);
   }
 
   async #recordRestore(): Promise<void> {
-    const { restored } = this.#parts.layout;
+    const { restored } = this.#deps.layout;
     const text = readTextIfExists(restored);
     if (text === null) return;
     const { name, atMs, withMail } = JSON.parse(text) as RestoreNote;
     const by = { ...this.#system('sealgate restore'), requestId: `restore|${name}|${atMs}` };
     await perform(
-      this.#parts,
+      this.#deps,
       backupDecider,
       backupStream(name),
       { type: 'NoteRestore', withMail, at: atMs },
@@ -134,6 +135,6 @@ class Runner {
   }
 
   #system(reason: string): Actor {
-    return { actor: 'system', reason, requestId: randomUUID(), atMs: this.#parts.nowMs() };
+    return { actor: 'system', reason, requestId: randomUUID(), atMs: this.#deps.nowMs() };
   }
 }

@@ -13,60 +13,65 @@ import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { signerFingerprint } from '#node/admin/backup/format/manifest.ts';
 import type { StoredBackup } from '#node/admin/backup/stores/backup-store.ts';
 import { s3Address } from '#node/admin/backup/stores/s3-store.ts';
-import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  perform,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import type { BackupRunner } from './backup-runner.ts';
-import { backupStanding } from './backup-status.ts';
-import type { BackupPlanChange, BackupPlanRow, BackupPort } from './backup-types.ts';
+import { backupStatus } from './backup-status.ts';
+import type { BackupPlanChange, BackupPlanRow, BackupService } from './backup-types.ts';
 import { supportBundle } from './support-bundle.ts';
-import { storeOfTarget } from './target-store.ts';
+import { openTargetStore } from './target-store.ts';
 
 const LIST_MS = 30_000; // An operator waits for it.
 
-interface Parts extends PortParts {
+interface Deps extends ServiceDeps {
   readonly backups: BackupRunner;
   readonly nowMs: () => number;
 }
 
 function refuse(error: Error): never {
-  throw error instanceof BackupError ? new AdminRefusal('not-allowed', error.message) : unavailable(error);
+  throw error instanceof BackupError ? new AdminRefusal('not-allowed', error.message) : toRefusal(error);
 }
 
-export function backupPort(parts: Parts, status: () => Promise<GatewayStatus>): BackupPort {
-  const { models, settings, ledger, backups: runner } = parts;
+export function backupService(deps: Deps, status: () => Promise<GatewayStatus>): BackupService {
+  const { models, settings, ledger, backups: runner } = deps;
   return {
     async state() {
-      const identity = parts.past ? null : await ledger.identity().catch(refuse);
+      const identity = deps.past ? null : await ledger.identity().catch(refuse);
       const { planned, runs } = models.backups;
       return {
         gateway: settings.node,
         signer: identity && signerFingerprint(identity.publicKey),
         plan: planned && rowOf(planned.plan),
-        running: parts.past ? null : runner.progress,
-        ...backupStanding(parts, parts.nowMs()),
+        running: deps.past ? null : runner.progress,
+        ...backupStatus(deps, deps.nowMs()),
         runs,
       };
     },
     async stored() {
       const { planned } = models.backups;
-      return planned ? listOf(parts, planned.plan.target).catch(refuse) : [];
+      return planned ? listOf(deps, planned.plan.target).catch(refuse) : [];
     },
     async set(change, by) {
-      await setPlan(parts, change, by).catch(refuse);
+      await setPlan(deps, change, by).catch(refuse);
       runner.look();
     },
     start: (by) => runner.start(by),
-    supportBundle: async () => supportBundle(parts, await status(), parts.nowMs()).catch(refuse),
+    supportBundle: async () => supportBundle(deps, await status(), deps.nowMs()).catch(refuse),
   };
 }
 
-async function listOf(parts: Parts, target: BackupTarget): Promise<StoredBackup[]> {
-  return (await storeOfTarget(parts, target, AbortSignal.timeout(LIST_MS))).list();
+async function listOf(deps: Deps, target: BackupTarget): Promise<StoredBackup[]> {
+  return (await openTargetStore(deps, target, AbortSignal.timeout(LIST_MS))).list();
 }
 
-async function setPlan(parts: Parts, change: BackupPlanChange, by: Actor): Promise<void> {
+async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise<void> {
   const keys = [...new Set(change.keys)].sort();
   for (const key of keys) {
     // Not quoted: it may be the private one.
@@ -77,29 +82,29 @@ async function setPlan(parts: Parts, change: BackupPlanChange, by: Actor): Promi
       );
     }
   }
-  await seen(parts);
-  const known = parts.models.backups.planned?.plan;
-  const target = await targetOf(parts, change.target, known?.target);
+  await awaitReadModels(deps);
+  const known = deps.models.backups.planned?.plan;
+  const target = await targetOf(deps, change.target, known?.target);
   // A schedule can be ended while the target is away.
-  if (target !== known?.target) await listOf(parts, target);
+  if (target !== known?.target) await listOf(deps, target);
   const { everyHours, atHourUtc, keepDays } = change;
   const plan = { keys, target, everyHours, atHourUtc, keepDays };
   const command = { type: 'SetBackupPlan', plan, at: by.atMs } as const;
-  const record = () => perform(parts, backupPlanDecider, BACKUP_PLAN_STREAM, command, by);
+  const record = () => perform(deps, backupPlanDecider, BACKUP_PLAN_STREAM, command, by);
   // Who has the private key of a new public key gets every private key of the gateway.
   const about = { backupKeys: keys.join(', '), backupPlace: placeOf(target) };
   if (keys.every((key) => known?.keys.includes(key))) await record();
-  else await withConsent(parts, { act: 'export-private-key', about }, by, record);
+  else await withApproval(deps, { act: 'export-private-key', about }, by, record);
 }
 
 /** `known` itself where nothing changes. */
 async function targetOf(
-  parts: Parts,
+  deps: Deps,
   given: BackupPlanChange['target'],
   known?: BackupTarget,
 ): Promise<BackupTarget> {
   if (given.kind === 'folder') {
-    const path = folderOf(given.path, parts.layout.root);
+    const path = folderOf(given.path, deps.layout.root);
     return known?.kind === 'folder' && known.path === path ? known : { kind: 'folder', path };
   }
   const { bucketUrl, prefix } = s3Address(given.url);
@@ -107,7 +112,7 @@ async function targetOf(
   const { region, accessKeyId, secretKey, trust } = given;
   const store = { kind: 's3', url, region, accessKeyId, ...(trust && { trust }) } as const;
   if (secretKey !== undefined) {
-    const secret = await parts.keys.sealToken({ purpose: 'server-password', data: Buffer.from(secretKey) });
+    const secret = await deps.keys.sealToken({ purpose: 'server-password', data: Buffer.from(secretKey) });
     return { ...store, secret };
   }
   if (

@@ -1,13 +1,13 @@
 /** How this gateway stands with its backups, by the log. */
 import { isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { BackupState } from './backup-types.ts';
 
 /** A backup from further ahead was made while the clock was wrong, and must not stand for all that are due until then. */
 const AHEAD_MS_MAX = 3_600_000;
 
-export function backupStanding(
-  { models: { backups, erasures }, settings: { node } }: Pick<PortParts, 'models' | 'settings'>,
+export function backupStatus(
+  { models: { backups, erasures }, settings: { node } }: Pick<ServiceDeps, 'models' | 'settings'>,
   nowMs: number,
 ): Pick<BackupState, 'nextAtMs' | 'lastTested' | 'failed' | 'isOld'> {
   const { planned } = backups;

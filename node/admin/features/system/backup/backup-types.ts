@@ -55,7 +55,7 @@ export interface BackupState {
   readonly runs: readonly NamedRun[];
 }
 
-export interface BackupPort {
+export interface BackupService {
   state(): Promise<BackupState>;
   /** Asks the target. */
   stored(): Promise<readonly StoredBackup[]>;

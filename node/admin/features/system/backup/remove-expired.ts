@@ -4,7 +4,7 @@ import { expiredBackups, KEPT_MIN } from '#domain/admin/backup/backup-plan.ts';
 import { backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 interface NewBackup {
   readonly name: string;
@@ -16,7 +16,7 @@ interface NewBackup {
 
 /** Never rejects: a store may forbid it on purpose, and the new backup is good all the same. */
 export async function removeExpired(
-  { ledger, log }: Pick<PortParts, 'ledger' | 'log'>,
+  { ledger, log }: Pick<ServiceDeps, 'ledger' | 'log'>,
   store: BackupStore,
   made: NewBackup,
 ): Promise<void> {
@@ -28,7 +28,9 @@ export async function removeExpired(
       if (tested.size === KEPT_MIN) break;
       if (hasPassed(foldStream(backupDecider, await ledger.readStream(backupStream(name))))) tested.add(name);
     }
-    for (const { name } of expiredBackups(own, made.keepDays, made.madeAtMs, (one) => tested.has(one.name))) {
+    for (const { name } of expiredBackups(own, made.keepDays, made.madeAtMs, (item) =>
+      tested.has(item.name),
+    )) {
       await store.remove(name);
       log.info({ backup: name }, 'old backup removed');
     }

@@ -9,9 +9,9 @@ import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, 
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import type { BackupPort } from './backup-types.ts';
+import type { BackupService } from './backup-types.ts';
 
 const EVENTS_MAX = 1000n; // Some days of a gateway's life, and 150 kB.
 const LEFT_OUT = '(left out)';
@@ -56,10 +56,10 @@ function withoutTexts(value: unknown, fields: string): unknown {
 }
 
 export async function supportBundle(
-  parts: PortParts,
+  deps: ServiceDeps,
   status: GatewayStatus,
   nowMs: number,
-): ReturnType<BackupPort['supportBundle']> {
+): ReturnType<BackupService['supportBundle']> {
   const madeAt = new Date(nowMs).toISOString();
   const contents = {
     machine: {
@@ -69,27 +69,27 @@ export async function supportBundle(
     },
     status: withoutTexts(status, STATUS_TEXTS),
     alarms: toldAlarms(status, nowMs).map(({ code, severity }) => ({ code, severity })),
-    settings: withoutTexts(parts.settings, SETTINGS_TEXTS),
+    settings: withoutTexts(deps.settings, SETTINGS_TEXTS),
     // The bundle is needed most when something is broken.
-    events: status.log && (await newestEvents(parts, BigInt(status.log.head)).catch(() => null)),
-    backups: withoutTexts(parts.models.backups.runs, '[].gateway [].end.outcome [].end.key [].end.position'),
+    events: status.log && (await newestEvents(deps, BigInt(status.log.head)).catch(() => null)),
+    backups: withoutTexts(deps.models.backups.runs, '[].gateway [].end.outcome [].end.key [].end.position'),
   };
   const files = Object.entries(contents).map(([name, content]) => {
     return { name: `${name}.json`, bytes: Buffer.from(`${JSON.stringify(content, null, 2)}\n`) };
   });
   const zip = await zipOf([{ name: 'README.txt', bytes: Buffer.from(README) }, ...files]);
-  const fileName = `sealgate-support-${parts.settings.node}-${madeAt.slice(0, 10)}.zip`;
+  const fileName = `sealgate-support-${deps.settings.node}-${madeAt.slice(0, 10)}.zip`;
   return { fileName, mediaType: 'application/zip', base64: zip.toString('base64') };
 }
 
-async function newestEvents({ ledger }: PortParts, head: bigint): Promise<object[]> {
-  const told: object[] = [];
+async function newestEvents({ ledger }: ServiceDeps, head: bigint): Promise<object[]> {
+  const summaries: object[] = [];
   for (let from = head > EVENTS_MAX ? head - EVENTS_MAX + 1n : 1n; from <= head; ) {
     const events = await ledger.read(from, Number(head - from) + 1);
     if (events.length === 0) break;
     for (const { position, atMs, kind, node } of events)
-      told.push({ position: String(position), at: new Date(atMs).toISOString(), kind, node });
+      summaries.push({ position: String(position), at: new Date(atMs).toISOString(), kind, node });
     from += BigInt(events.length);
   }
-  return told;
+  return summaries;
 }

@@ -3,10 +3,10 @@ import type { BackupTarget } from '#domain/admin/backup/backup-plan.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
-export async function storeOfTarget(
-  { keys, settings }: Pick<PortParts, 'keys' | 'settings'>,
+export async function openTargetStore(
+  { keys, settings }: Pick<ServiceDeps, 'keys' | 'settings'>,
   target: BackupTarget,
   stop: AbortSignal,
 ): Promise<BackupStore> {

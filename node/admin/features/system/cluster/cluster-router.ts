@@ -1,6 +1,6 @@
 /** Procedures about the cluster: who belongs to it, how it is, and who may join. */
 import { z } from 'zod';
-import { agreedReason } from '#node/admin/features/access/approvals/second-operator.ts';
+import { approvedReason } from '#node/admin/features/access/approvals/second-operator.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorOf,
@@ -11,11 +11,11 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { ClusterAdminPort } from './cluster-types.ts';
+import type { ClusterService } from './cluster-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly cluster: ClusterAdminPort;
+  interface AdminServices {
+    readonly cluster: ClusterService;
   }
 }
 
@@ -24,20 +24,20 @@ const role = z.enum(['auto', 'voter', 'gateway', 'standby', 'witness']);
 /** Node id or name. */
 const member = z.string().min(1).max(80);
 
-export const clusterProcedures = router({
+export const clusterRouter = router({
   status: read({
     access: 'cluster',
     roles: ['system-operator', 'network-operator'],
     scope: 'gateway',
     past: false,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.cluster.status()),
+  }).query(({ ctx }) => ctx.services.cluster.status()),
   plan: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.cluster.plan(),
+    ctx.services.cluster.plan(),
   ),
   init: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.ports.cluster.init(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.cluster.init(actorOf(ctx, input.reason))),
   token: change({
     access: 'cluster',
     scope: 'gateway',
@@ -46,15 +46,15 @@ export const clusterProcedures = router({
     tokens: false, // Whoever joins a gateway to the cluster has its CLI.
   })
     .input(z.strictObject({ role: role.default('auto'), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.cluster.token)),
+    .mutation(forwardTo((services) => services.cluster.token)),
   drain: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ member, on: z.boolean().default(true), reason }))
     .mutation(({ ctx, input: { member: of, on, reason: why } }) =>
-      ctx.ports.cluster.drain({ member: of, on }, actorOf(ctx, why)),
+      ctx.services.cluster.drain({ member: of, on }, actorOf(ctx, why)),
     ),
   draining: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ member }))
-    .query(({ ctx, input }) => ctx.ports.cluster.draining(input)),
+    .query(({ ctx, input }) => ctx.services.cluster.draining(input)),
   takeOut: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
@@ -64,7 +64,7 @@ export const clusterProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.cluster.takeOut)),
+    .mutation(forwardTo((services) => services.cluster.takeOut)),
   remove: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
@@ -74,10 +74,10 @@ export const clusterProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.cluster.remove)),
+    .mutation(forwardTo((services) => services.cluster.remove)),
   replacePlan: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ member }))
-    .query(({ ctx, input }) => ctx.ports.cluster.replacePlan(input)),
+    .query(({ ctx, input }) => ctx.services.cluster.replacePlan(input)),
   replace: change({
     access: 'cluster',
     scope: 'gateway',
@@ -86,10 +86,10 @@ export const clusterProcedures = router({
     tokens: false, // Whoever joins a gateway to the cluster has its CLI.
   })
     .input(z.strictObject({ member, withoutDrain: z.boolean().default(false), reason }))
-    .mutation(forwardTo((ports) => ports.cluster.replace)),
+    .mutation(forwardTo((services) => services.cluster.replace)),
   endReplacement: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.ports.cluster.endReplacement(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.cluster.endReplacement(actorOf(ctx, input.reason))),
   recover: change({
     access: 'cluster',
     scope: 'gateway',
@@ -113,7 +113,10 @@ export const clusterProcedures = router({
       }),
     )
     .mutation(async ({ ctx, input }) => {
-      const why = input.cancel ? input.reason : await agreedReason(ctx, 'recover-cluster', input);
-      return ctx.ports.cluster.recover({ dead: input.confirmDead, cancel: input.cancel }, actorOf(ctx, why));
+      const why = input.cancel ? input.reason : await approvedReason(ctx, 'recover-cluster', input);
+      return ctx.services.cluster.recover(
+        { dead: input.confirmDead, cancel: input.cancel },
+        actorOf(ctx, why),
+      );
     }),
 });

@@ -1,9 +1,9 @@
 /** The cluster of the management: the ledger's view of it, and the steps that the ledger does. */
 
 import { writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
-import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
@@ -13,13 +13,13 @@ import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { conditionOf, memberRows } from './cluster-members.ts';
-import type { ClusterAdminPort, ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
+import type { ClusterMemberRow, ClusterService, ClusterStatus } from './cluster-types.ts';
 import { departures } from './departures.ts';
 import { replacements } from './replacements.ts';
 import { leftBehindText, queuedBeforeInit, uncopiedMessages, uncopiedText } from './uncopied-messages.ts';
 
 /** When the voters change, the log is opened anew: whoever wants a token at that moment waits, instead of asking again. */
-const TOKEN_PATIENCE_MS = 15_000;
+const TOKEN_TIMEOUT_MS = 15_000;
 const PASSING: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable', 'disconnected']);
 
 /** Words of ClusterError → words of the management. */
@@ -36,24 +36,24 @@ const CODES: Readonly<Record<string, RefusalCode>> = {
   removed: 'not-allowed',
 };
 
-export function clusterPort(
-  parts: PortParts & {
+export function clusterService(
+  deps: ServiceDeps & {
     readonly cluster: ClusterClient;
     readonly others: Pick<OthersClient, 'drain' | 'uncopied'>;
   },
-): ClusterAdminPort {
-  const { cluster, others, settings, layout, ledger, models } = parts;
+): ClusterService {
+  const { cluster, others, settings, layout, ledger, models } = deps;
 
-  const asked = <T>(doing: Promise<T>): Promise<T> =>
+  const query = <T>(doing: Promise<T>): Promise<T> =>
     doing.catch((error: Error & { code?: string }) => {
       const code = CODES[error.code ?? ''];
-      throw code ? new AdminRefusal(code, error.message) : unavailable(error);
+      throw code ? new AdminRefusal(code, error.message) : toRefusal(error);
     });
 
-  const { departureOf, ...leaving } = departures(parts, cluster, others);
+  const { departureOf, ...leaving } = departures(deps, cluster, others);
 
   const seen = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
-    const [view, details, log] = await asked(
+    const [view, details, log] = await query(
       Promise.all([cluster.view(), cluster.details(), ledger.status()]),
     );
     const facts = { view, log, engine: details.engine };
@@ -73,18 +73,18 @@ export function clusterPort(
       room: details.room,
       progress: details.progress,
       settling: details.settling,
-      departure: await asked(departureOf(view)),
+      departure: await query(departureOf(view)),
       divergences: models.gateways.divergences.map((divergence) => ({ ...divergence })),
       mayCallOff: details.mayCallOff,
     };
   };
-  const { replacementOf, ...replacing } = replacements(parts, seen);
+  const { replacementOf, ...replacing } = replacements(deps, seen);
 
   return {
     async status() {
       const [status, uncopied] = await Promise.all([
         seen(),
-        asked(cluster.view()).then((view) => uncopiedMessages(view, others)),
+        query(cluster.view()).then((view) => uncopiedMessages(view, others)),
       ]);
       const warnings = [
         ...status.warnings,
@@ -92,26 +92,26 @@ export function clusterPort(
           ? []
           : uncopied.map(status.condition === 'superseded' ? leftBehindText : uncopiedText)),
       ];
-      return { ...status, warnings, uncopied, replacement: await asked(replacementOf(status)) };
+      return { ...status, warnings, uncopied, replacement: await query(replacementOf(status)) };
     },
     ...replacing,
     async plan() {
-      return [...(await asked(planOf())), ...queuedBeforeInit(layout)];
+      return [...(await query(planOf())), ...queuedBeforeInit(layout)];
     },
-    init: (by) => asked(cluster.form(metaOf(by))),
-    remove: (request, by) => asked(cluster.remove(request, metaOf(by))),
-    drain: (request, by) => asked(leaving.drain(request, by)),
-    draining: (request) => asked(leaving.draining(request)),
-    takeOut: (request, by) => asked(leaving.takeOut(request, by)),
-    recover: (request, by) => asked(cluster.recover(request, metaOf(by))),
+    init: (by) => query(cluster.form(metaOf(by))),
+    remove: (request, by) => query(cluster.remove(request, metaOf(by))),
+    drain: (request, by) => query(leaving.drain(request, by)),
+    draining: (request) => query(leaving.draining(request)),
+    takeOut: (request, by) => query(leaving.takeOut(request, by)),
+    recover: (request, by) => query(cluster.recover(request, metaOf(by))),
     async token({ role }, by) {
       // A gateway that joins gets every private key. Whoever has the command line on this machine has them already.
       if (role !== 'witness' && by.actor !== 'cli' && models.approvals.isDemandedFor('export-private-key'))
-        await withConsent(parts, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
-      const { text, expiresAtMs } = await asked(
+        await withApproval(deps, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
+      const { text, expiresAtMs } = await query(
         retryFor(
           () => cluster.token(role, metaOf(by)),
-          TOKEN_PATIENCE_MS,
+          TOKEN_TIMEOUT_MS,
           ({ code }) => PASSING.has(code),
         ),
       );

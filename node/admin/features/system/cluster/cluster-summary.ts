@@ -3,7 +3,7 @@
  * they said the last time: a dead one would let health wait for its timeout.
  */
 
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { ClusterDetails } from '#node/cluster/administration/port.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
@@ -11,11 +11,11 @@ import { conditionOf, memberRows } from './cluster-members.ts';
 import type { ClusterGlance } from './cluster-types.ts';
 
 const NOTHING_KNOWN = { engine: [], room: null, engineFault: '' } as const;
-const ASK_AGAIN_MS = 5_000; // The page's own rhythm.
+const RETRY_MS = 5_000; // The page's own rhythm.
 
 /** Rejects as the ledger's calls do; null on a gateway on its own. */
-export function clusterGlance(
-  { ledger, settings, layout }: Pick<PortParts, 'ledger' | 'settings' | 'layout'>,
+export function clusterSummary(
+  { ledger, settings, layout }: Pick<ServiceDeps, 'ledger' | 'settings' | 'layout'>,
   cluster: Pick<ClusterClient, 'view' | 'details'>,
 ): () => Promise<ClusterGlance | null> {
   let known: Pick<ClusterDetails, 'engine' | 'room' | 'engineFault'> = NOTHING_KNOWN;
@@ -23,7 +23,7 @@ export function clusterGlance(
 
   function askEngine(): void {
     const nowMs = performance.now();
-    if (nowMs - askedMs < ASK_AGAIN_MS) return;
+    if (nowMs - askedMs < RETRY_MS) return;
     askedMs = nowMs;
     cluster.details().then(
       (details) => {

@@ -117,7 +117,7 @@ export interface ClusterStatus {
   readonly mayCallOff: boolean;
 }
 
-export interface ClusterAdminPort {
+export interface ClusterService {
   status(): Promise<ClusterStatus>;
   /** What `init` would do, one sentence a step. Rejects as `init` would. */
   plan(): Promise<readonly string[]>;

@@ -7,26 +7,26 @@ import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import type { ClusterAdminPort, DepartureRow } from './cluster-types.ts';
+import type { ClusterService, DepartureRow } from './cluster-types.ts';
 
 const SEEN_MS = 5000; // Until that gateway has the event and does what it says.
 const POLL_MS = 200;
 const SILENT = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0 } as const;
 
-interface Departures extends Pick<ClusterAdminPort, 'drain' | 'draining' | 'takeOut'> {
+interface Departures extends Pick<ClusterService, 'drain' | 'draining' | 'takeOut'> {
   departureOf(view: ClusterView): Promise<DepartureRow | null>;
 }
 
 /** Reject with ClusterError too, as the calls of the ledger do. */
 export function departures(
-  { ledger }: Pick<PortParts, 'ledger'>,
+  { ledger }: Pick<ServiceDeps, 'ledger'>,
   cluster: Pick<ClusterClient, 'view' | 'remove'>,
   others: Pick<OthersClient, 'drain'>,
 ): Departures {
@@ -42,9 +42,9 @@ export function departures(
     await execute(ledger, replacementDecider, REPLACEMENT_STREAM, command, own);
   }
 
-  async function memberOf(asked: string): Promise<ClusterMember & { readonly isSelf: boolean }> {
+  async function memberOf(request: string): Promise<ClusterMember & { readonly isSelf: boolean }> {
     const { members, self } = await cluster.view();
-    const member = members.find(({ node, name }) => node === asked || name === asked);
+    const member = members.find(({ node, name }) => node === request || name === request);
     if (!member) throw new AdminRefusal('unknown', 'There is no such member: sealgate cluster');
     return { ...member, isSelf: member.node === self };
   }
@@ -62,15 +62,15 @@ export function departures(
     async departureOf({ departure, members }) {
       if (departure === null) return null;
       const { node, aim, at: sinceMs, givenUp } = departure;
-      const begun = (await ledger.readStream(CLUSTER_STREAM)).findLast(
+      const started = (await ledger.readStream(CLUSTER_STREAM)).findLast(
         ({ kind }) => kind === 'DepartureBegun',
       );
       const name = members.find((member) => member.node === node)?.name ?? node;
-      return { node, name, aim, reason: begun?.reason ?? '', sinceMs, givenUp };
+      return { node, name, aim, reason: started?.reason ?? '', sinceMs, givenUp };
     },
     draining: async ({ member }) => stateOf(await memberOf(member)),
-    async drain({ member: asked, on }, by) {
-      const member = await memberOf(asked);
+    async drain({ member: request, on }, by) {
+      const member = await memberOf(request);
       const { node, name } = member;
       if (on)
         await stateOf(member); // Of one that does not answer nothing is asked.
@@ -89,8 +89,8 @@ export function departures(
         await wait(POLL_MS);
       }
     },
-    async takeOut({ member: asked, toPair, withoutDrain }, by) {
-      const { node, role, alive, isSelf } = await memberOf(asked);
+    async takeOut({ member: request, toPair, withoutDrain }, by) {
+      const { node, role, alive, isSelf } = await memberOf(request);
       const leaves = role !== 'witness' && (alive || isSelf) && !withoutDrain;
       if (leaves) await record({ type: 'BeginDeparture', node, aim: 'out', toPair, at: by.atMs }, by);
       else await cluster.remove({ member: node, toPair, force: withoutDrain }, metaOf(by));

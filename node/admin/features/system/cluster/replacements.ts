@@ -4,7 +4,7 @@ import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacem
 import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import {
   type ReplacementRow,
@@ -12,40 +12,40 @@ import {
   replacementRow,
   votersOf,
 } from '#node/cluster/membership/member/replacement-steps.ts';
-import type { ClusterAdminPort, ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
+import type { ClusterMemberRow, ClusterService, ClusterStatus } from './cluster-types.ts';
 
 type SeenStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;
 
-interface Replacements extends Pick<ClusterAdminPort, 'replacePlan' | 'replace' | 'endReplacement'> {
+interface Replacements extends Pick<ClusterService, 'replacePlan' | 'replace' | 'endReplacement'> {
   replacementOf(status: SeenStatus): Promise<ReplacementRow | null>;
 }
 
-export function replacements(parts: PortParts, seen: () => Promise<SeenStatus>): Replacements {
+export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>): Replacements {
   async function replacementOf(status: SeenStatus): Promise<ReplacementRow | null> {
     if (status.mode === 'single') return null;
-    const stored = await parts.ledger.readStream(REPLACEMENT_STREAM);
-    const begun = foldStream(replacementDecider, stored);
-    return begun && replacementRow(status, { ...begun, reason: stored.at(-1)?.reason ?? '' });
+    const stored = await deps.ledger.readStream(REPLACEMENT_STREAM);
+    const started = foldStream(replacementDecider, stored);
+    return started && replacementRow(status, { ...started, reason: stored.at(-1)?.reason ?? '' });
   }
 
   async function end(by: Actor): Promise<void> {
     const command = { type: 'EndReplacement', node: null, at: by.atMs } as const;
-    await perform(parts, replacementDecider, REPLACEMENT_STREAM, command, by);
+    await perform(deps, replacementDecider, REPLACEMENT_STREAM, command, by);
   }
 
   /** It stays, or is told anew to leave when its replacement goes on. Nothing when it was not to leave. */
   async function stopDeparture(node: string, by: Actor): Promise<void> {
     const command = { type: 'CallOffDeparture', node, at: by.atMs } as const;
     const own = { ...by, requestId: `${by.requestId}/stay` };
-    await perform(parts, clusterDecider, CLUSTER_STREAM, command, own);
+    await perform(deps, clusterDecider, CLUSTER_STREAM, command, own);
   }
 
   return {
     replacementOf,
     async endReplacement(by) {
-      const begun = foldStream(replacementDecider, await parts.ledger.readStream(REPLACEMENT_STREAM));
+      const started = foldStream(replacementDecider, await deps.ledger.readStream(REPLACEMENT_STREAM));
       await end(by); // First: or it would be told to leave again.
-      if (begun) await stopDeparture(begun.node, by);
+      if (started) await stopDeparture(started.node, by);
     },
     async replacePlan({ member }) {
       const status = await seen();
@@ -59,17 +59,17 @@ export function replacements(parts: PortParts, seen: () => Promise<SeenStatus>):
       if (isDone) await end({ ...by, requestId: `${by.requestId}/end` });
       const isSame = !isDone && (running?.node === member || running?.name === member);
       const { node, name, role } = isSame ? running : replaceable(status, member);
-      const known = status.members.map((one) => one.node);
-      const asked = { node, name, role, known, voters: votersOf(status), withoutDrain, at: by.atMs };
-      const command = { type: 'BeginReplacement', ...asked } as const;
-      await perform(parts, replacementDecider, REPLACEMENT_STREAM, command, by);
+      const known = status.members.map((item) => item.node);
+      const request = { node, name, role, known, voters: votersOf(status), withoutDrain, at: by.atMs };
+      const command = { type: 'BeginReplacement', ...request } as const;
+      await perform(deps, replacementDecider, REPLACEMENT_STREAM, command, by);
       if (status.departure?.givenUp) await stopDeparture(node, by);
     },
   };
 }
 
-function replaceable({ members, writable, reason }: SeenStatus, asked: string): ClusterMemberRow {
-  const lost = members.find(({ node, name }) => node === asked || name === asked);
+function replaceable({ members, writable, reason }: SeenStatus, request: string): ClusterMemberRow {
+  const lost = members.find(({ node, name }) => node === request || name === request);
   if (!lost) throw new AdminRefusal('unknown', 'There is no such member: sealgate cluster');
   if (lost.isSelf) throw new AdminRefusal('not-allowed', `Ask another gateway: this one is ${lost.name}.`);
   if (writable) {

@@ -7,42 +7,42 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type MachineAct, machineActsDecider, machineStream } from '#domain/admin/system/machine-events.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
 const RECORD_WAIT_MS = 2000; // A log that is well takes milliseconds; the operator does not wait for one that is not.
 
-export type RecordParts = Pick<PortParts, 'settings' | 'layout' | 'ledger' | 'log'>;
+export type RecordDeps = Pick<ServiceDeps, 'settings' | 'layout' | 'ledger' | 'log'>;
 
 interface NotedAct {
   readonly act: MachineAct;
   readonly by: Actor;
 }
 
-const fileOf = ({ layout }: RecordParts): string => join(layout.web, 'machine-acts.json');
+const fileOf = ({ layout }: RecordDeps): string => join(layout.web, 'machine-acts.json');
 
 /** Oldest first. */
-export const unrecordedActs = (parts: RecordParts): NotedAct[] =>
-  JSON.parse(readTextIfExists(fileOf(parts)) ?? '[]') as NotedAct[];
+export const unrecordedActions = (deps: RecordDeps): NotedAct[] =>
+  JSON.parse(readTextIfExists(fileOf(deps)) ?? '[]') as NotedAct[];
 
 /** Resolves when it is recorded, or when the log is known to need longer. */
-export async function recordAct(parts: RecordParts, act: MachineAct, by: Actor): Promise<void> {
-  writeDurable(fileOf(parts), JSON.stringify([...unrecordedActs(parts), { act, by }]));
-  parts.log.warn({ act: act.type, actor: by.actor }, 'done to this machine');
-  const recorded = recordNotedActs(parts).catch((error: Error) =>
-    parts.log.warn({ error: error.message }, 'it is recorded when the log takes changes'),
+export async function recordAction(deps: RecordDeps, act: MachineAct, by: Actor): Promise<void> {
+  writeDurable(fileOf(deps), JSON.stringify([...unrecordedActions(deps), { act, by }]));
+  deps.log.warn({ act: act.type, actor: by.actor }, 'done to this machine');
+  const recorded = recordPendingActions(deps).catch((error: Error) =>
+    deps.log.warn({ error: error.message }, 'it is recorded when the log takes changes'),
   );
   await Promise.race([recorded, wait(RECORD_WAIT_MS, null, { ref: false })]);
 }
 
 /** Rejects as the log does. */
-export async function recordNotedActs(parts: RecordParts): Promise<void> {
-  const stream = machineStream(parts.settings.node);
-  for (const { act, by } of unrecordedActs(parts)) {
-    await execute(parts.ledger, machineActsDecider, stream, { ...act, at: by.atMs }, metaOf(by));
-    const left = unrecordedActs(parts).filter((noted) => noted.by.requestId !== by.requestId);
-    writeDurable(fileOf(parts), JSON.stringify(left));
+export async function recordPendingActions(deps: RecordDeps): Promise<void> {
+  const stream = machineStream(deps.settings.node);
+  for (const { act, by } of unrecordedActions(deps)) {
+    await execute(deps.ledger, machineActsDecider, stream, { ...act, at: by.atMs }, metaOf(by));
+    const left = unrecordedActions(deps).filter((noted) => noted.by.requestId !== by.requestId);
+    writeDurable(fileOf(deps), JSON.stringify(left));
   }
 }

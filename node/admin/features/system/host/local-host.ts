@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
-import type { StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
@@ -10,12 +10,12 @@ import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
-import { type RecordParts, recordAct } from './action-record.ts';
+import { type RecordDeps, recordAction } from './action-record.ts';
 import type { MachineRequest, MachineState } from './system-types.ts';
 
 const countIn = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
 
-export async function machineState({ layout }: RecordParts, port: StatusPort): Promise<MachineState> {
+export async function machineState({ layout }: RecordDeps, port: StatusService): Promise<MachineState> {
   const { hostname, version, spool, queue, processes } = await port.status();
   const nowMs = Date.now();
   return {
@@ -45,22 +45,22 @@ export async function machineState({ layout }: RecordParts, port: StatusPort): P
 }
 
 /** Rejects with AdminRefusal. */
-export function actOnMachine(parts: RecordParts, request: MachineRequest, by: Actor): Promise<void> {
+export function runHostAction(deps: RecordDeps, request: MachineRequest, by: Actor): Promise<void> {
   switch (request.act) {
     case 'run-level':
-      return setRunLevel(parts, request.level, by);
+      return setRunLevel(deps, request.level, by);
     case 'restart':
-      return restart(parts, request.process, by);
+      return restart(deps, request.process, by);
     case 'log-level': {
       const { level, minutes } = request;
-      writeLogLevel(parts.layout, level && { level, untilMs: Date.now() + minutes * 60_000 });
-      return recordAct(parts, { type: 'LogLevelSet', level, minutes: level ? minutes : 0 }, by);
+      writeLogLevel(deps.layout, level && { level, untilMs: Date.now() + minutes * 60_000 });
+      return recordAction(deps, { type: 'LogLevelSet', level, minutes: level ? minutes : 0 }, by);
     }
   }
 }
 
-async function setRunLevel(parts: RecordParts, level: RunLevel, by: Actor): Promise<void> {
-  const { layout } = parts;
+async function setRunLevel(deps: RecordDeps, level: RunLevel, by: Actor): Promise<void> {
+  const { layout } = deps;
   if ((readRunLevel(layout)?.level ?? 'running') === level) return;
   if (level === 'stopped' && readCounts(layout.shadowCounts)?.leaving)
     throw new AdminRefusal(
@@ -68,13 +68,13 @@ async function setRunLevel(parts: RecordParts, level: RunLevel, by: Actor): Prom
       'This gateway hands its mails over to the others, which it cannot do while stopped. Call that off first, on the page Cluster.',
     );
   writeRunLevel(layout, { level, sinceMs: Date.now(), actor: by.actor, reason: by.reason });
-  await recordAct(parts, { type: 'RunLevelSet', level }, by);
+  await recordAction(deps, { type: 'RunLevelSet', level }, by);
 }
 
-async function restart(parts: RecordParts, name: ProcessName, by: Actor): Promise<void> {
-  const answer = await supervisorClient(parts.layout).restart(name);
+async function restart(deps: RecordDeps, name: ProcessName, by: Actor): Promise<void> {
+  const answer = await supervisorClient(deps.layout).restart(name);
   if (answer.kind !== 'done') throw new AdminRefusal('not-allowed', answer.problem);
-  await recordAct(parts, { type: 'ProcessRestarted', process: name }, by);
+  await recordAction(deps, { type: 'ProcessRestarted', process: name }, by);
   const [failed] = answer.failed;
   if (failed)
     throw new AdminRefusal('not-allowed', `The process ${name} has not started again. ${failed.problem}`);

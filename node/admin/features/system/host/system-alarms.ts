@@ -2,14 +2,14 @@
 
 import type { AlarmSource, ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
-import { type RecordParts, unrecordedActs } from './action-record.ts';
+import { type RecordDeps, unrecordedActions } from './action-record.ts';
 
 const UNRECORDED_MS = 60_000; // Longer than an election in the cluster, or a restart of the `ledger`.
 
 const WHERE = { page: '/system/machines', of: 'gateway' } as const;
 
 export const systemAlarms =
-  (parts: RecordParts): AlarmSource =>
+  (parts: RecordDeps): AlarmSource =>
   (nowMs) => {
     const alarms: ToldAlarm[] = [];
     const set = readRunLevel(parts.layout);
@@ -25,7 +25,7 @@ export const systemAlarms =
         ...WHERE,
       });
     }
-    const count = unrecordedActs(parts).filter(({ by }) => nowMs - by.atMs > UNRECORDED_MS).length;
+    const count = unrecordedActions(parts).filter(({ by }) => nowMs - by.atMs > UNRECORDED_MS).length;
     if (count > 0) {
       const sentence = `acts on this machine (${count}) are not in the log yet; they are recorded when it takes changes`;
       alarms.push({

@@ -1,36 +1,36 @@
 /** Procedures about the machines: their state, run level, restart of a process, log level. */
 import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import { logLevelRequest, restartRequest, runLevelRequest, type SystemPort } from './system-types.ts';
+import { logLevelRequest, restartRequest, runLevelRequest, type SystemService } from './system-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly system: SystemPort;
+  interface AdminServices {
+    readonly system: SystemService;
   }
 }
 
 /** By its name in the cluster; absent: the one that is asked. */
 const gateway = line(63).min(1).optional();
 
-export const systemProcedures = router({
+export const systemRouter = router({
   machines: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.system.machines(),
+    ctx.services.system.machines(),
   ),
 
   setRunLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(runLevelRequest.extend({ gateway, reason }))
     .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
-      ctx.ports.system.act(where, { act: 'run-level', ...request }, actorOf(ctx, why)),
+      ctx.services.system.act(where, { act: 'run-level', ...request }, actorOf(ctx, why)),
     ),
 
   restart: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(restartRequest.extend({ gateway, reason }))
     .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
-      ctx.ports.system.act(where, { act: 'restart', ...request }, actorOf(ctx, why)),
+      ctx.services.system.act(where, { act: 'restart', ...request }, actorOf(ctx, why)),
     ),
 
   setLogLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(logLevelRequest.extend({ gateway, reason: optionalReason }))
     .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
-      ctx.ports.system.act(where, { act: 'log-level', ...request }, actorOf(ctx, why)),
+      ctx.services.system.act(where, { act: 'log-level', ...request }, actorOf(ctx, why)),
     ),
 });

@@ -1,15 +1,20 @@
 /** The machines of the cluster: this one directly, the others through `peer`, by the way that questions about waiting mails take. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
-import type { StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { isWanted } from '#node/host/supervisor/process-table.ts';
-import type { RecordParts } from './action-record.ts';
-import { actOnMachine, machineState } from './local-host.ts';
-import { type MachineRequest, type MachineState, machineRequest, type SystemPort } from './system-types.ts';
+import type { RecordDeps } from './action-record.ts';
+import { machineState, runHostAction } from './local-host.ts';
+import {
+  type MachineRequest,
+  type MachineState,
+  machineRequest,
+  type SystemService,
+} from './system-types.ts';
 
 const ACT_THERE_MS = 90_000; // A process has 20 seconds to stop, and a minute to start.
 const POLL_MS = 500;
@@ -27,13 +32,13 @@ interface Answer {
   readonly refused?: string;
 }
 
-interface SystemParts extends RecordParts {
+interface SystemDeps extends RecordDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
   readonly others: Pick<OthersClient, 'waiting'>;
 }
 
-export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
-  const { settings, layout, cluster, others } = parts;
+export function systemService(deps: SystemDeps, status: StatusService): SystemService {
+  const { settings, layout, cluster, others } = deps;
 
   async function otherGateways(): Promise<readonly { node: string; name: string }[]> {
     if (!isWanted('peer', settings, layout)) return [];
@@ -42,32 +47,32 @@ export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
     return view?.members.filter(({ node, role }) => node !== view.self && role !== 'witness') ?? [];
   }
 
-  async function ask(node: string, question: Question, withinMs: number): Promise<Answer | null> {
-    const text = await others.waiting(node, JSON.stringify(question), withinMs);
+  async function ask(node: string, query: Question, withinMs: number): Promise<Answer | null> {
+    const text = await others.waiting(node, JSON.stringify(query), withinMs);
     return text === null ? null : (JSON.parse(text) as Answer);
   }
 
   async function peerSince(node: string): Promise<number | null> {
-    const said = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
-    return said?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
+    const text = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+    return text?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
   }
 
   /** A `peer` that is restarted cannot carry the answer back: the new one shows that it was done. */
   async function actThere(node: string, request: MachineRequest, by: Actor): Promise<Answer | null> {
     const sinceMs = request.act === 'restart' && request.process === 'peer' ? await peerSince(node) : null;
     const endMs = performance.now() + ACT_THERE_MS;
-    const said = await ask(node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
-    if (said !== null || sinceMs === null) return said;
+    const text = await ask(node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
+    if (text !== null || sinceMs === null) return text;
     for (; performance.now() < endMs; await wait(POLL_MS)) {
       if (((await peerSince(node)) ?? sinceMs) !== sinceMs) return {};
     }
     return null;
   }
 
-  async function answer(question: Question): Promise<Answer> {
+  async function answer(query: Question): Promise<Answer> {
     try {
-      if (question.ask === 'machine') return { state: await machineState(parts, status) };
-      await actOnMachine(parts, question.request, question.by);
+      if (query.ask === 'machine') return { state: await machineState(deps, status) };
+      await runHostAction(deps, query.request, query.by);
       return {};
     } catch (error) {
       if (error instanceof AdminRefusal) return { refused: error.message };
@@ -78,24 +83,24 @@ export function systemPort(parts: SystemParts, status: StatusPort): SystemPort {
   return {
     async machines() {
       const rows = (await otherGateways()).map(async ({ node, name }) => {
-        const said = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
-        return { name, isThis: false, state: said?.state ?? null };
+        const text = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+        return { name, isThis: false, state: text?.state ?? null };
       });
-      const own = machineState(parts, status).then((state) => ({ name: settings.node, isThis: true, state }));
+      const own = machineState(deps, status).then((state) => ({ name: settings.node, isThis: true, state }));
       return Promise.all([own, ...rows]);
     },
     async act(gateway, request, by) {
-      if (gateway === undefined || gateway === settings.node) return actOnMachine(parts, request, by);
+      if (gateway === undefined || gateway === settings.node) return runHostAction(deps, request, by);
       const found = (await otherGateways()).find(({ name }) => name === gateway);
       if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
-      const said = await actThere(found.node, request, by);
+      const text = await actThere(found.node, request, by);
       const silent = `${gateway} has not answered. It may have obeyed all the same: look at its state, or use its own page.`;
-      const problem = said === null ? silent : said.refused;
+      const problem = text === null ? silent : text.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
     },
-    answer(asked) {
-      const question = questionSchema.safeParse(asked);
-      return question.success ? answer(question.data) : null;
+    answer(request) {
+      const query = questionSchema.safeParse(request);
+      return query.success ? answer(query.data) : null;
     },
   };
 }

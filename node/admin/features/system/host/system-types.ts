@@ -64,11 +64,11 @@ export interface MachineRow {
   readonly state: MachineState | null;
 }
 
-export interface SystemPort {
+export interface SystemService {
   /** This one first. */
   machines(): Promise<readonly MachineRow[]>;
   /** `gateway`: its name; undefined: this one. Works while the log takes no changes. */
   act(gateway: string | undefined, request: MachineRequest, by: Actor): Promise<void>;
   /** To another gateway's question; null: it is about something else. */
-  answer(question: unknown): Promise<unknown> | null;
+  answer(query: unknown): Promise<unknown> | null;
 }

@@ -10,11 +10,11 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
-import type { NetworkPort } from './network-types.ts';
+import type { NetworkService } from './network-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly network: NetworkPort;
+  interface AdminServices {
+    readonly network: NetworkService;
   }
 }
 
@@ -22,9 +22,9 @@ const TRIAL_SECONDS = 300; // To open the page at its new address, and to sign i
 
 const ofTrial = z.strictObject({ id: z.uuid(), reason: optionalReason });
 
-export const networkProcedures = router({
+export const networkRouter = router({
   view: read({ access: 'network', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.network.view(),
+    ctx.services.network.view(),
   ),
 
   try: change({
@@ -40,13 +40,13 @@ export const networkProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.network.try)),
+    .mutation(forwardTo((services) => services.network.try)),
 
   keep: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(ofTrial)
-    .mutation(({ ctx, input: { reason: why, id } }) => ctx.ports.network.keep({ id }, actorOf(ctx, why))),
+    .mutation(({ ctx, input: { reason: why, id } }) => ctx.services.network.keep({ id }, actorOf(ctx, why))),
 
   undo: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(ofTrial)
-    .mutation(({ ctx, input: { reason: why, id } }) => ctx.ports.network.undo({ id }, actorOf(ctx, why))),
+    .mutation(({ ctx, input: { reason: why, id } }) => ctx.services.network.undo({ id }, actorOf(ctx, why))),
 });

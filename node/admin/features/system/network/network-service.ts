@@ -1,6 +1,6 @@
 /** This machine's network: through the privileged part where the gateway's unit names its socket, else only read. */
 import { randomUUID } from 'node:crypto';
-import { type RecordParts, recordAct } from '#node/admin/features/system/host/action-record.ts';
+import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
@@ -9,7 +9,7 @@ import { type NetworkState, readNetwork } from '#node/host/network/read-network.
 import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
-import type { NetworkPort } from './network-types.ts';
+import type { NetworkService } from './network-types.ts';
 
 const NONE: Trials = { trial: null, last: null };
 /** They ask DNS by a library that reads the names of its servers once. */
@@ -29,7 +29,7 @@ function settingWith(value: unknown, address: string, path: readonly string[] = 
   if (value === address && /address$|^advertise$/i.test(path.at(-1) ?? '')) return path.join('.');
   if (typeof value !== 'object' || value === null) return null;
   const found = Object.entries(value).map(([key, part]) => settingWith(part, address, [...path, key]));
-  return found.find((one) => one !== null) ?? null;
+  return found.find((item) => item !== null) ?? null;
 }
 
 /** The page would still answer, and the operator would keep a change that has cut off mail. */
@@ -53,14 +53,14 @@ function refuseLostListener(
   }
 }
 
-export function networkPort(parts: RecordParts, keeper: NetworkKeeper | null): NetworkPort {
-  async function ask<T>(question: (of: NetworkKeeper) => Promise<T>): Promise<T> {
+export function networkService(deps: RecordDeps, keeper: NetworkKeeper | null): NetworkService {
+  async function ask<T>(query: (of: NetworkKeeper) => Promise<T>): Promise<T> {
     if (!keeper)
       throw new AdminRefusal(
         'not-allowed',
         'The network can be changed only where Sealgate is installed from its Debian package.',
       );
-    return question(keeper).catch((error: Error) => {
+    return query(keeper).catch((error: Error) => {
       if (!(error instanceof IpcError)) throw error;
       const away =
         'The part that changes the network does not run. On the machine: systemctl enable --now sealgate-network';
@@ -74,27 +74,27 @@ export function networkPort(parts: RecordParts, keeper: NetworkKeeper | null): N
       return { state: await readNetwork('/'), readOnly: keeper ? 'not-running' : 'no-appliance', ...NONE };
     },
     async try({ change, seconds }, by) {
-      refuseLostListener(parts.settings, await ask((of) => of.state()), change);
+      refuseLostListener(deps.settings, await ask((of) => of.state()), change);
       const id = randomUUID();
       await ask((of) => of.begin({ id, change, seconds }));
-      await recordAct(parts, { type: 'NetworkChangeTried', trial: id, change: JSON.stringify(change) }, by);
+      await recordAction(deps, { type: 'NetworkChangeTried', trial: id, change: JSON.stringify(change) }, by);
       return { id };
     },
     async keep({ id }, by) {
       const { trial } = await ask((of) => of.trials());
       await ask((of) => of.keep({ id }));
-      await recordAct(parts, { type: 'NetworkChangeKept', trial: id }, by);
-      if (trial?.change.dns) for (const name of ASK_DNS) void supervisorClient(parts.layout).restart(name);
+      await recordAction(deps, { type: 'NetworkChangeKept', trial: id }, by);
+      if (trial?.change.dns) for (const name of ASK_DNS) void supervisorClient(deps.layout).restart(name);
     },
     async undo({ id }, by) {
       await ask((of) => of.undo({ id }));
-      await recordAct(parts, { type: 'NetworkChangeUndone', trial: id, cause: 'asked' }, by);
+      await recordAction(deps, { type: 'NetworkChangeUndone', trial: id, cause: 'asked' }, by);
     },
   };
 }
 
 /** To be called now and then: records a change that has undone itself. The id of the trial makes it once. */
-export function undoneRecorder(parts: RecordParts, keeper: NetworkKeeper | null): () => Promise<void> {
+export function rollbackRecorder(deps: RecordDeps, keeper: NetworkKeeper | null): () => Promise<void> {
   let recorded = '';
   return async () => {
     const { last } = await trialsOf(keeper);
@@ -105,7 +105,7 @@ export function undoneRecorder(parts: RecordParts, keeper: NetworkKeeper | null)
       requestId: `undone/${last.id}`,
       atMs: last.atMs,
     };
-    await recordAct(parts, { type: 'NetworkChangeUndone', trial: last.id, cause: last.end }, by);
+    await recordAction(deps, { type: 'NetworkChangeUndone', trial: last.id, cause: last.end }, by);
     recorded = last.id;
   };
 }

@@ -11,7 +11,7 @@ export interface NetworkView extends Trials {
   readonly readOnly: 'no-appliance' | 'not-running' | null;
 }
 
-export interface NetworkPort {
+export interface NetworkService {
   view(): Promise<NetworkView>;
   /** Resolves before anything changes. It is undone after `seconds` unless it is kept. */
   try(

@@ -6,7 +6,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { AcmeRequest, ServerName } from './server-certificates-types.ts';
 
-export interface StandingOrder
+export interface AcmeOrder
   extends Pick<AcmeRequest, 'directory' | 'names' | 'contact' | 'challengePort' | 'challengeAddress'> {
   /** Of the request that gave it. */
   readonly id: string;
@@ -26,11 +26,11 @@ export interface StandingOrder
 const fileOf = (layout: Layout, server: ServerName): string =>
   join(layout.serverCertificates, `${server}.acme.json`);
 
-export const standingOrder = (layout: Layout, server: ServerName): StandingOrder | null =>
-  JSON.parse(readTextIfExists(fileOf(layout, server)) ?? 'null') as StandingOrder | null;
+export const readAcmeOrder = (layout: Layout, server: ServerName): AcmeOrder | null =>
+  JSON.parse(readTextIfExists(fileOf(layout, server)) ?? 'null') as AcmeOrder | null;
 
 /** Null: there is none any more. */
-export function keepStandingOrder(layout: Layout, server: ServerName, order: StandingOrder | null): void {
+export function saveAcmeOrder(layout: Layout, server: ServerName, order: AcmeOrder | null): void {
   if (order === null) rmSync(fileOf(layout, server), { force: true });
   else writeDurable(fileOf(layout, server), JSON.stringify(order));
 }

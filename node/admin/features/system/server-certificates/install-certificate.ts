@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type RecordParts, recordAct } from '#node/admin/features/system/host/action-record.ts';
+import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { draftSettings, settingsText, writeSettings } from '#node/platform/config/edit-settings.ts';
@@ -33,7 +33,7 @@ type Entries = Readonly<Record<string, string | undefined>>;
 
 /** `record` is called once the change stands; this process may be restarted a moment later. */
 async function changeSettings(
-  { settings, layout }: RecordParts,
+  { settings, layout }: RecordDeps,
   server: ServerName,
   entries: Entries,
   record: () => Promise<void>,
@@ -61,24 +61,24 @@ async function changeSettings(
 }
 
 export async function installCertificate(
-  parts: RecordParts,
+  deps: RecordDeps,
   { server, source }: { readonly server: ServerName; readonly source: 'uploaded' | 'acme' },
   { certificate, pem }: ServerIdentity,
   by: Actor,
 ): Promise<Installed> {
-  const [plain, apart] = keptFiles(parts.layout, server);
+  const [plain, apart] = keptFiles(deps.layout, server);
   const file = existsSync(dirname(apart)) ? apart : plain;
   writeDurable(file, pem);
   const sha256 = fingerprintOf(certificate);
   const record = (): Promise<void> =>
-    recordAct(parts, { type: 'ServerCertificateSet', server, source, sha256 }, by);
-  if (parts.settings[server]?.tlsCertificate !== file)
-    return changeSettings(parts, server, { tlsCertificate: file, tlsKey: file }, record);
+    recordAction(deps, { type: 'ServerCertificateSet', server, source, sha256 }, by);
+  if (deps.settings[server]?.tlsCertificate !== file)
+    return changeSettings(deps, server, { tlsCertificate: file, tlsKey: file }, record);
   await record();
   return { restarts: false };
 }
 
-export const installOwnAuthority = (parts: RecordParts, server: ServerName, by: Actor): Promise<Installed> =>
-  changeSettings(parts, server, { tls: 'own-ca', tlsCertificate: undefined, tlsKey: undefined }, () =>
-    recordAct(parts, { type: 'ServerCertificateSet', server, source: 'own-ca', sha256: '' }, by),
+export const installOwnAuthority = (deps: RecordDeps, server: ServerName, by: Actor): Promise<Installed> =>
+  changeSettings(deps, server, { tls: 'own-ca', tlsCertificate: undefined, tlsKey: undefined }, () =>
+    recordAction(deps, { type: 'ServerCertificateSet', server, source: 'own-ca', sha256: '' }, by),
   );

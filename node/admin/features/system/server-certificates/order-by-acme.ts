@@ -24,10 +24,10 @@ import {
 } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type Exchanged, shortLine } from '#node/pki/ca/connectors/connector.ts';
-import type { StandingOrder } from './acme-order.ts';
+import type { AcmeOrder } from './acme-order.ts';
 import { identityIn, type ServerIdentity } from './uploaded-files.ts';
 
-const ASK_AGAIN_MS = 1000;
+const RETRY_MS = 1000;
 const ASKS_MAX = 120; // Authorities take seconds; after two minutes a later attempt is better.
 const CONNECTIONS_MAX = 100; // An authority asks from a handful of places.
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -79,14 +79,14 @@ async function settled<T extends { status: string }>(
   for (let asks = 0; asks < ASKS_MAX; asks += 1) {
     const found = understood(schema, jsonOf(await post(visit, url, null)));
     if (found.status !== 'pending' && found.status !== 'processing') return found;
-    await wait(ASK_AGAIN_MS, null, { signal: visit.stopped });
+    await wait(RETRY_MS, null, { signal: visit.stopped });
   }
   throw new Error('the authority has not decided within two minutes');
 }
 
 /** Gives the function that closes it. */
 async function serveChallenges(
-  { challengePort, challengeAddress }: StandingOrder,
+  { challengePort, challengeAddress }: AcmeOrder,
   answers: ReadonlyMap<string, string>,
 ): Promise<() => void> {
   const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, ({ url = '' }, response) => {
@@ -134,21 +134,26 @@ function requestOf(
 
 export async function orderByAcme(
   ports: ConnectorPorts,
-  wish: StandingOrder,
+  request: AcmeOrder,
   stopped: AbortSignal,
 ): Promise<ServerIdentity> {
   const answers = new Map<string, string>();
-  const close = await serveChallenges(wish, answers);
+  const close = await serveChallenges(request, answers);
   try {
-    const visit = { session: await openSession(ports, { ...wish, url: wish.directory }, wish), stopped };
-    const identifiers = wish.names.map((value) => ({ type: 'dns', value }));
+    const visit = {
+      session: await openSession(ports, { ...request, url: request.directory }, request),
+      stopped,
+    };
+    const identifiers = request.names.map((value) => ({ type: 'dns', value }));
     const placed = await post(visit, visit.session.newOrder, { identifiers });
     const url = understood(httpsUrl, placed.headers.location?.[0]);
     const { authorizations, finalize } = understood(orderSchema, jsonOf(placed));
     for (const authorization of authorizations) await prove(visit, authorization, answers);
     await settled(visit, url, orderSchema);
     const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    await post(visit, finalize, { csr: Buffer.from(await requestOf(wish.names, key)).toString('base64url') });
+    await post(visit, finalize, {
+      csr: Buffer.from(await requestOf(request.names, key)).toString('base64url'),
+    });
     const { certificate, error } = await settled(visit, url, orderSchema);
     if (!certificate)
       throw new Error(
@@ -157,7 +162,7 @@ export async function orderByAcme(
     const { bytes } = await post(visit, certificate, null);
     // Its clock may be a little ahead of ours.
     const identity = identityIn([bytes], '', key.privateKey, ports.nowMs() + CLOCKS_DIFFER_MS);
-    const missing = wish.names.find((name) => identity.certificate.checkHost(name) === undefined);
+    const missing = request.names.find((name) => identity.certificate.checkHost(name) === undefined);
     if (missing) throw new Error(`the certificate that came is not for ${missing}`);
     return identity;
   } finally {

@@ -1,10 +1,10 @@
 /** Carries out the standing orders that are due, and tells of those that fail. */
 import { randomUUID } from 'node:crypto';
-import type { RecordParts } from '#node/admin/features/system/host/action-record.ts';
+import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
 import { AcmeTrouble } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
-import { keepStandingOrder, type StandingOrder, standingOrder } from './acme-order.ts';
+import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';
 import { installCertificate, usesKeptFile } from './install-certificate.ts';
 import { orderByAcme } from './order-by-acme.ts';
 import { SERVERS, type ServerName } from './server-certificates-types.ts';
@@ -13,26 +13,26 @@ const RENEW_AFTER = 2 / 3; // Of its life: 30 days before the end of one of 90.
 const RETRY_MS = 15 * 60_000; // Let's Encrypt allows five failed challenges an hour.
 const RETRY_MS_MAX = 12 * 3_600_000;
 
-export type RenewalParts = RecordParts & ConnectorPorts;
+export type RenewalDeps = RecordDeps & ConnectorPorts;
 
 /** Null also where the operator has since named other files in `sealgate.yaml`, or taken the server away. */
-export function orderInForce({ settings, layout }: RecordParts, server: ServerName): StandingOrder | null {
-  const order = settings[server] ? standingOrder(layout, server) : null;
+export function activeOrder({ settings, layout }: RecordDeps, server: ServerName): AcmeOrder | null {
+  const order = settings[server] ? readAcmeOrder(layout, server) : null;
   return order?.hasIssued && order.problem === '' && !usesKeptFile(settings, layout, server) ? null : order;
 }
 
-async function carryOut(
-  parts: RenewalParts,
+async function run(
+  deps: RenewalDeps,
   server: ServerName,
-  order: StandingOrder,
+  order: AcmeOrder,
   stopped: AbortSignal,
 ): Promise<void> {
-  const { layout, log, nowMs } = parts;
+  const { layout, log, nowMs } = deps;
   // An operator may choose something else while the authority is at work.
-  const stands = (): boolean => standingOrder(layout, server)?.id === order.id;
+  const stands = (): boolean => readAcmeOrder(layout, server)?.id === order.id;
   let noted = order;
   try {
-    const identity = await orderByAcme(parts, order, stopped);
+    const identity = await orderByAcme(deps, order, stopped);
     if (!stands()) return;
     const [fromMs, toMs] = [
       identity.certificate.validFromDate.getTime(),
@@ -47,8 +47,8 @@ async function carryOut(
     };
     // Before it is put into use, which may restart this process.
     noted = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
-    keepStandingOrder(layout, server, noted);
-    await installCertificate(parts, { server, source: 'acme' }, identity, by);
+    saveAcmeOrder(layout, server, noted);
+    await installCertificate(deps, { server, source: 'acme' }, identity, by);
   } catch (error) {
     if (!stands() || (stopped.aborted && noted === order)) return;
     const { message: problem } = error as Error;
@@ -58,23 +58,22 @@ async function carryOut(
     const waitMs = Math.min(Math.max(RETRY_MS * 2 ** order.failures, askAtMs - nowMs()), RETRY_MS_MAX);
     // One that was issued and could not be put into use is not ordered again and again.
     const dueAtMs = noted === order ? nowMs() + waitMs : noted.dueAtMs;
-    keepStandingOrder(layout, server, { ...noted, dueAtMs, failures: order.failures + 1, problem });
+    saveAcmeOrder(layout, server, { ...noted, dueAtMs, failures: order.failures + 1, problem });
   }
 }
 
-export async function renewDue(parts: RenewalParts, stopped: AbortSignal): Promise<void> {
+export async function renewDue(deps: RenewalDeps, stopped: AbortSignal): Promise<void> {
   for (const server of SERVERS) {
-    const order = orderInForce(parts, server);
-    if (order && order.dueAtMs <= parts.nowMs() && !stopped.aborted)
-      await carryOut(parts, server, order, stopped);
+    const order = activeOrder(deps, server);
+    if (order && order.dueAtMs <= deps.nowMs() && !stopped.aborted) await run(deps, server, order, stopped);
   }
 }
 
 export const renewalAlarms =
-  (parts: RecordParts): AlarmSource =>
+  (deps: RecordDeps): AlarmSource =>
   () =>
     SERVERS.flatMap((name) => {
-      const problem = orderInForce(parts, name)?.problem;
+      const problem = activeOrder(deps, name)?.problem;
       if (!problem) return [];
       const sentence = `no certificate for ${name} by ACME: ${problem}; see sealgate system certificates`;
       const page = '/system/certificates';

@@ -2,11 +2,11 @@
 import { z } from 'zod';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { SERVERS, type ServerCertificatesPort } from './server-certificates-types.ts';
+import { SERVERS, type ServerCertificatesService } from './server-certificates-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly serverCertificates: ServerCertificatesPort;
+  interface AdminServices {
+    readonly serverCertificates: ServerCertificatesService;
   }
 }
 
@@ -18,9 +18,9 @@ const server = z.enum(SERVERS);
 const file = z.strictObject({ base64: z.base64().max(FILE_BASE64_MAX) });
 const hostName = line(253).toLowerCase().refine(isHostName, 'a host name, without a wildcard');
 
-export const serverCertificatesProcedures = router({
+export const serverCertificatesRouter = router({
   list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.serverCertificates.list(),
+    ctx.services.serverCertificates.list(),
   ),
 
   upload: change({
@@ -38,11 +38,11 @@ export const serverCertificatesProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.serverCertificates.upload)),
+    .mutation(forwardTo((services) => services.serverCertificates.upload)),
 
   useOwnAuthority: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ server, reason }))
-    .mutation(forwardTo((ports) => ports.serverCertificates.useOwnAuthority)),
+    .mutation(forwardTo((services) => services.serverCertificates.useOwnAuthority)),
 
   order: change({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(
@@ -63,10 +63,10 @@ export const serverCertificatesProcedures = router({
       }),
     )
     .mutation(({ ctx, input: { reason: why, agreesToTerms: _, ...request } }) =>
-      ctx.ports.serverCertificates.order(request, actorOf(ctx, why)),
+      ctx.services.serverCertificates.order(request, actorOf(ctx, why)),
     ),
 
   stopOrdering: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ server, reason }))
-    .mutation(forwardTo((ports) => ports.serverCertificates.stopOrdering)),
+    .mutation(forwardTo((services) => services.serverCertificates.stopOrdering)),
 });

@@ -1,32 +1,32 @@
 /** The certificates of this machine's TLS servers: where each comes from, and how it is replaced. */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { type RecordParts, recordAct } from '#node/admin/features/system/host/action-record.ts';
+import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { unavailable } from '#node/admin/server/api/service-deps.ts';
+import { toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { certificatePath, certificatesIn } from '#node/pki/tls/certificate-folder.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
-import { keepStandingOrder, type StandingOrder, standingOrder } from './acme-order.ts';
+import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';
 import {
   fingerprintOf,
   installCertificate,
   installOwnAuthority,
   usesKeptFile,
 } from './install-certificate.ts';
-import { orderInForce } from './renew-by-acme.ts';
+import { activeOrder } from './renew-by-acme.ts';
 import {
   type AcmeRequest,
   SERVERS,
-  type ServerCertificatesPort,
+  type ServerCertificatesService,
   type ServerName,
   type ServerRow,
   type ShownCertificate,
 } from './server-certificates-types.ts';
 import { identityIn } from './uploaded-files.ts';
 
-interface ServerParts extends RecordParts {
+interface ServerDeps extends RecordDeps {
   readonly keys: Pick<KeysPort, 'sealToken'>;
   readonly nowMs: () => number;
 }
@@ -59,14 +59,14 @@ function shownIn(path: string): ShownCertificate {
   };
 }
 
-function rowOf(parts: ServerParts, server: ServerName): ServerRow {
-  const { settings, layout } = parts;
+function rowOf(deps: ServerDeps, server: ServerName): ServerRow {
+  const { settings, layout } = deps;
   const file = settings[server]?.tlsCertificate;
   const own =
     hasOwnFolder(server) && settings[server]?.tls === 'own-ca'
       ? certificatePath(layout[OWN_FOLDERS[server]])
       : undefined;
-  const order = orderInForce(parts, server);
+  const order = activeOrder(deps, server);
   const kept = order?.hasIssued ? 'acme' : 'uploaded';
   const ofFile = usesKeptFile(settings, layout, server) ? kept : 'files';
   const path = file ?? own;
@@ -81,23 +81,23 @@ function rowOf(parts: ServerParts, server: ServerName): ServerRow {
       contact: order.contact,
       challengePort: order.challengePort,
       dueAtMs: order.dueAtMs,
-      isUnderWay: order.dueAtMs <= parts.nowMs(),
+      isUnderWay: order.dueAtMs <= deps.nowMs(),
       problem: order.problem,
     },
   };
 }
 
 /** A browser that has seen this server by HTTPS lets nobody past a wrong name (RFC 6797 §12.1). */
-function refuseOtherName(parts: ServerParts, server: ServerName, certificate: X509Certificate): void {
-  const before = rowOf(parts, server).certificate?.names ?? [];
+function refuseOtherName(deps: ServerDeps, server: ServerName, certificate: X509Certificate): void {
+  const before = rowOf(deps, server).certificate?.names ?? [];
   const isOwnName = server === 'web' || server === 'receive';
-  const known = [...new Set([...before, ...(isOwnName ? [parts.settings.hostname] : [])])];
+  const known = [...new Set([...before, ...(isOwnName ? [deps.settings.hostname] : [])])];
   const names = namesOf(certificate);
-  const fits = (name: string): boolean =>
+  const matches = (name: string): boolean =>
     names.includes(name) ||
     (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name, { subject: 'never' })) !==
       undefined;
-  if (known.length === 0 || known.some(fits)) return;
+  if (known.length === 0 || known.some(matches)) return;
   throw new AdminRefusal(
     'not-allowed',
     `The certificate is for ${names.join(', ') || 'no host name'}, not for ${known.join(', ')}. If the server is to have another name, say so (--other-name).`,
@@ -105,27 +105,27 @@ function refuseOtherName(parts: ServerParts, server: ServerName, certificate: X5
 }
 
 async function orderOf(
-  { keys, layout, nowMs }: ServerParts,
+  { keys, layout, nowMs }: ServerDeps,
   request: AcmeRequest,
   id: string,
-): Promise<StandingOrder> {
-  const { server, trusted, account, ...wish } = request;
+): Promise<AcmeOrder> {
+  const { server, trusted, account, ...options } = request;
   const sealed = (secret: string): Promise<string> =>
     keys
       .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
       .catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
   const given = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
   if (given?.length === 0)
     throw new AdminRefusal('malformed', 'There is no certificate in the file of the trusted authority.');
   // At the same authority the account stays, with what was said of it.
-  const before = standingOrder(layout, server);
-  const same = before?.directory === wish.directory ? before : null;
+  const before = readAcmeOrder(layout, server);
+  const same = before?.directory === options.directory ? before : null;
   const newKey = (): object =>
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
   return {
-    ...wish,
+    ...options,
     id,
     trust: given?.map(({ der }) => new X509Certificate(der).toString()).join('') ?? same?.trust ?? null,
     key: same?.key ?? (await sealed(JSON.stringify(newKey()))),
@@ -137,8 +137,8 @@ async function orderOf(
   };
 }
 
-export function serverCertificatesPort(parts: ServerParts): ServerCertificatesPort {
-  const { settings, layout, nowMs } = parts;
+export function serverCertificatesService(deps: ServerDeps): ServerCertificatesService {
+  const { settings, layout, nowMs } = deps;
   function refuseAbsent(server: ServerName): void {
     if (!settings[server])
       throw new AdminRefusal('unknown', `This gateway has no ${server}: add it to its settings first.`);
@@ -150,15 +150,15 @@ export function serverCertificatesPort(parts: ServerParts): ServerCertificatesPo
   return {
     list: async () => ({
       hostname: settings.hostname,
-      rows: SERVERS.filter((server) => settings[server]).map((server) => rowOf(parts, server)),
+      rows: SERVERS.filter((server) => settings[server]).map((server) => rowOf(deps, server)),
     }),
     async upload({ server, files, password, otherName }, by) {
       refuseAbsent(server);
-      const octets = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
-      const identity = identityIn(octets, password, keyInUse(server), nowMs());
-      if (!otherName) refuseOtherName(parts, server, identity.certificate);
-      keepStandingOrder(layout, server, null);
-      return installCertificate(parts, { server, source: 'uploaded' }, identity, by);
+      const bytes = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
+      const identity = identityIn(bytes, password, keyInUse(server), nowMs());
+      if (!otherName) refuseOtherName(deps, server, identity.certificate);
+      saveAcmeOrder(layout, server, null);
+      return installCertificate(deps, { server, source: 'uploaded' }, identity, by);
     },
     async useOwnAuthority({ server }, by) {
       refuseAbsent(server);
@@ -167,20 +167,20 @@ export function serverCertificatesPort(parts: ServerParts): ServerCertificatesPo
           'not-allowed',
           'The browsers of partners do not know your own authority. Upload a certificate, or use ACME.',
         );
-      const installed = await installOwnAuthority(parts, server, by);
-      keepStandingOrder(layout, server, null);
+      const installed = await installOwnAuthority(deps, server, by);
+      saveAcmeOrder(layout, server, null);
       return installed;
     },
     async order(request, by) {
       const { server, directory, names } = request;
       refuseAbsent(server);
-      keepStandingOrder(layout, server, await orderOf(parts, request, by.requestId));
-      await recordAct(parts, { type: 'ServerCertificateOrdered', server, directory, names }, by);
+      saveAcmeOrder(layout, server, await orderOf(deps, request, by.requestId));
+      await recordAction(deps, { type: 'ServerCertificateOrdered', server, directory, names }, by);
     },
     async stopOrdering({ server }, by) {
-      if (standingOrder(layout, server) === null) return;
-      keepStandingOrder(layout, server, null);
-      await recordAct(parts, { type: 'ServerCertificateOrderEnded', server }, by);
+      if (readAcmeOrder(layout, server) === null) return;
+      saveAcmeOrder(layout, server, null);
+      await recordAction(deps, { type: 'ServerCertificateOrderEnded', server }, by);
     },
   };
 }

@@ -64,7 +64,7 @@ export interface Installed {
   readonly restarts: boolean;
 }
 
-export interface ServerCertificatesPort {
+export interface ServerCertificatesService {
   list(): Promise<{ readonly hostname: string; readonly rows: readonly ServerRow[] }>;
   upload(request: UploadRequest, by: Actor): Promise<Installed>;
   useOwnAuthority(request: { readonly server: ServerName }, by: Actor): Promise<Installed>;

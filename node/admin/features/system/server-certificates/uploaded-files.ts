@@ -29,8 +29,8 @@ const wrong = (message: string): AdminRefusal => new AdminRefusal('malformed', m
 const wrongPassword = (): AdminRefusal =>
   new AdminRefusal('wrong-password', 'The key is protected by a password, and this one does not open it.');
 
-function keyOf(octets: Uint8Array, passphrase: string): KeyObject {
-  const key = Buffer.from(octets);
+function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
+  const key = Buffer.from(bytes);
   const forms = [
     { key, passphrase },
     ...(['pkcs8', 'pkcs1', 'sec1'] as const).map((type) => ({
@@ -84,7 +84,7 @@ function chainOf(first: X509Certificate, all: readonly X509Certificate[], nowMs:
   for (let last = first; !issues(last, last); ) {
     const below = last;
     const next = all.find(
-      (one) => !chain.includes(one) && issues(one, below) && one.validToDate.getTime() > nowMs,
+      (item) => !chain.includes(item) && issues(item, below) && item.validToDate.getTime() > nowMs,
     );
     if (!next || issues(next, next)) break;
     chain.push(next);

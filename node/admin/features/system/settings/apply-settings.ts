@@ -4,7 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { type RestartReport, supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import {
   canWriteSettings,
@@ -22,7 +22,7 @@ const POLL_MS = 250;
 
 export const versionOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-export interface TakeUp {
+export interface SettingsApplier {
   /** `first` runs once nothing speaks against the draft, before it is written. One at a time. */
   apply(draft: SettingsDraft, by: Actor, first?: () => Promise<void>): Promise<SettingsOutcome>;
   isBusy(): boolean;
@@ -31,8 +31,8 @@ export interface TakeUp {
 const problemIn = ({ failed }: RestartReport): string =>
   withoutPasswords(failed.map(({ name, problem }) => `${name}: ${problem}`).join('\n'));
 
-export function takeUp(parts: PortParts): TakeUp {
-  const { settings, layout, ledger, log } = parts;
+export function settingsApplier(deps: ServiceDeps): SettingsApplier {
+  const { settings, layout, ledger, log } = deps;
   const supervisor = supervisorClient(layout);
   const stream = settingsStream(settings.node);
   let isBusy = true;
@@ -65,10 +65,10 @@ export function takeUp(parts: PortParts): TakeUp {
       });
   follow();
 
-  async function carryOut(draft: SettingsDraft, by: Actor): Promise<SettingsOutcome> {
+  async function run(draft: SettingsDraft, by: Actor): Promise<SettingsOutcome> {
     const entries = differenceOf(draft);
     if (entries.length === 0) return { kind: 'unchanged', problem: '' };
-    await perform(parts, settingsDecider, stream, { type: 'ChangeSettings', entries, at: by.atMs }, by);
+    await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries, at: by.atMs }, by);
     try {
       refusing(() => writeSettings(draft));
     } catch (error) {
@@ -95,7 +95,7 @@ export function takeUp(parts: PortParts): TakeUp {
       isBusy = true;
       try {
         await first();
-        return await carryOut(draft, by);
+        return await run(draft, by);
       } finally {
         follow();
       }

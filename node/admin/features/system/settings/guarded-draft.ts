@@ -24,7 +24,7 @@ export function refusing<T>(work: () => T): T {
 }
 
 const newOnes = <T>(before: readonly T[], after: readonly T[]): T[] =>
-  after.filter((one) => !before.some((known) => isDeepStrictEqual(known, one)));
+  after.filter((item) => !before.some((known) => isDeepStrictEqual(known, item)));
 
 /** As it is written: a try-out does not run with its routes, but the gateway that it becomes does. */
 function written(text: string): Settings {
@@ -45,7 +45,7 @@ const passwordWays = ({ send }: Settings): unknown[] =>
     .filter(({ passwordFile }) => passwordFile !== undefined)
     .map(({ passwordFile, user, host, otherHosts, port, tls, domain }) => ({
       ...{ passwordFile, user, host, otherHosts, port, tls },
-      domain: [host, ...(otherHosts ?? [])].some((one) => /^\s*mx:/i.test(one)) ? domain : '',
+      domain: [host, ...(otherHosts ?? [])].some((item) => /^\s*mx:/i.test(item)) ? domain : '',
     }));
 
 function listenerProblem(before: Settings, after: Settings): string | null {

@@ -1,11 +1,11 @@
 /** Procedures about `sealgate.yaml` of the gateway that is asked. A change is one procedure for each of the two roles. */
 import { z } from 'zod';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { Keeper, SettingsPort } from './settings-types.ts';
+import type { Keeper, SettingsService } from './settings-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly settings: SettingsPort;
+  interface AdminServices {
+    readonly settings: SettingsService;
   }
 }
 
@@ -21,10 +21,10 @@ const changeBy = (keeper: Keeper) =>
   change({ access: keeper, scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ entries, version: line(64).optional(), reason }))
     .mutation(({ ctx, input: { reason: why, ...wanted } }) =>
-      ctx.ports.settings.change({ keeper, ...wanted }, actorOf(ctx, why)),
+      ctx.services.settings.change({ keeper, ...wanted }, actorOf(ctx, why)),
     );
 
-export const settingsProcedures = router({
+export const settingsRouter = router({
   state: read({
     access: 'system',
     roles: ['network-operator', 'system-operator'],
@@ -32,7 +32,7 @@ export const settingsProcedures = router({
     scope: 'gateway',
     past: false,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.settings.state()),
+  }).query(({ ctx }) => ctx.services.settings.state()),
   preview: read({
     access: 'system',
     roles: ['network-operator', 'system-operator'],
@@ -42,7 +42,7 @@ export const settingsProcedures = router({
     discloses: 'nothing',
   })
     .input(z.strictObject({ entries }))
-    .mutation(({ ctx, input }) => ctx.ports.settings.preview(input.entries)),
+    .mutation(({ ctx, input }) => ctx.services.settings.preview(input.entries)),
   changeNetwork: changeBy('network'),
   changeSystem: changeBy('system'),
 });

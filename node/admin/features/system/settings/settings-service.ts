@@ -3,17 +3,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import { canWriteSettings, draftSettings, settingsFileOf } from '#node/platform/config/edit-settings.ts';
 import { valueAt } from '#node/platform/config/load-settings.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { type TakeUp, versionOf } from './apply-settings.ts';
+import { type SettingsApplier, versionOf } from './apply-settings.ts';
 import { guardedDraft } from './guarded-draft.ts';
 import { differenceOf, ENTRY_NAMES, entriesOf, KEEPERS, withoutPasswords } from './settings-entries.ts';
-import type { SettingsPort, SettingsState, WantedEntry } from './settings-types.ts';
+import type { SettingsService, SettingsState, WantedEntry } from './settings-types.ts';
 
 function changeOf({ name, value }: WantedEntry): EntryChange {
   if (!ENTRY_NAMES.includes(name))
@@ -38,12 +38,15 @@ function inFile(running: Settings): Pick<SettingsState, 'entries' | 'pending' | 
   }
 }
 
-export function settingsPort({ settings, ledger }: PortParts, taking: TakeUp): SettingsPort {
+export function settingsService(
+  { settings, ledger }: ServiceDeps,
+  applier: SettingsApplier,
+): SettingsService {
   return {
     async state() {
-      const isRestarting = taking.isBusy(); // Before the record, which is written before the end.
+      const isRestarting = applier.isBusy(); // Before the record, which is written before the end.
       const stored = await ledger.readStream(settingsStream(settings.node)).catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       });
       return {
         node: settings.node,
@@ -66,7 +69,7 @@ export function settingsPort({ settings, ledger }: PortParts, taking: TakeUp): S
       const draft = guardedDraft(settings, changes);
       if (version !== undefined && version !== versionOf(draft.before))
         throw new AdminRefusal('conflict', 'Somebody else has changed the file meanwhile. Look at it again.');
-      return taking.apply(draft, by);
+      return applier.apply(draft, by);
     },
   };
 }

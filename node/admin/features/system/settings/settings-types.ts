@@ -51,7 +51,7 @@ export interface SettingsOutcome {
   readonly problem: string;
 }
 
-export interface SettingsPort {
+export interface SettingsService {
   state(): Promise<SettingsState>;
   preview(entries: readonly WantedEntry[]): Promise<SettingsPreview>;
   /** Refuses entries of another keeper, and a file that is not that of `version` any more. */

@@ -6,13 +6,13 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 import { type Finding, found } from './findings.ts';
-import { type Server, serverName, tryServer } from './probe-server.ts';
+import { probeServer, type Server, serverName } from './probe-server.ts';
 
 const DNS_MS = 10_000; // Somebody waits for it.
 const SMTP_PORT = 25;
 const HTTP_PORT = 80;
 
-export interface CheckParts {
+export interface CheckDeps {
   readonly settings: Settings;
   readonly fetch: Pick<FetchPort, 'dnsRecords'>;
 }
@@ -21,30 +21,30 @@ const ownAddresses = (): string[] =>
   Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address));
 
 /** A finding where DNS gives no answer. */
-async function records<T>({ fetch }: CheckParts, name: string, type: RecordType): Promise<T[] | Finding> {
+async function records<T>({ fetch }: CheckDeps, name: string, type: RecordType): Promise<T[] | Finding> {
   const end = await fetch.dnsRecords({ name, type, timeoutMs: DNS_MS, fresh: true });
   if (end.kind === 'ok') return end.records as T[];
   return end.kind === 'none' ? [] : found('dns-silent', name, end.detail);
 }
 
-async function checkName(parts: CheckParts, name: string): Promise<Finding> {
-  const both = await Promise.all([records<string>(parts, name, 'A'), records<string>(parts, name, 'AAAA')]);
-  const addresses = both.filter((one) => Array.isArray(one)).flat();
-  if (addresses.length === 0) return both.find((one) => 'code' in one) ?? found('name-unknown', name);
+async function checkName(deps: CheckDeps, name: string): Promise<Finding> {
+  const both = await Promise.all([records<string>(deps, name, 'A'), records<string>(deps, name, 'AAAA')]);
+  const addresses = both.filter((item) => Array.isArray(item)).flat();
+  if (addresses.length === 0) return both.find((item) => 'code' in item) ?? found('name-unknown', name);
   const isHere = addresses.every((address) => ownAddresses().includes(address));
   return found(isHere ? 'name-here' : 'name-elsewhere', name, addresses.join(', '));
 }
 
 /** The best first. */
-async function mxHosts(parts: CheckParts, domain: string): Promise<[string, ...string[]] | Finding> {
-  const all = await records<{ exchange: string; priority: number }>(parts, domain, 'MX');
+async function mxHosts(deps: CheckDeps, domain: string): Promise<[string, ...string[]] | Finding> {
+  const all = await records<{ exchange: string; priority: number }>(deps, domain, 'MX');
   if ('code' in all) return all;
   const [first, ...others] = all.toSorted((a, b) => a.priority - b.priority).map((mx) => mx.exchange);
   return first ? [first, ...others] : found('mx-none', domain);
 }
 
-async function checkDomain(parts: CheckParts, domain: string, hostname: string): Promise<Finding> {
-  const hosts = await mxHosts(parts, domain);
+async function checkDomain(deps: CheckDeps, domain: string, hostname: string): Promise<Finding> {
+  const hosts = await mxHosts(deps, domain);
   if ('code' in hosts) return hosts;
   const isHere = hosts[0].toLowerCase() === hostname.toLowerCase();
   return found(isHere ? 'mx-here' : 'mx-elsewhere', domain, hosts.join(', '));
@@ -85,54 +85,56 @@ export function loopsIn(answers: Answers, settings: Settings): Finding[] {
     (listen && !['0.0.0.0', '::'].includes(listen.address)
       ? host === listen.address
       : isLoopback(host) || ownAddresses().includes(host));
-  const back: Server[] = [own, relay].flatMap((one) =>
-    one && isHere(one.host) && ports.includes(one.port) ? [one] : [],
+  const back: Server[] = [own, relay].flatMap((item) =>
+    item && isHere(item.host) && ports.includes(item.port) ? [item] : [],
   );
   // The own mail server sends all that leaves to the gateway.
   if (own && relay && serverName(own) === serverName(relay)) back.push(relay);
-  return back.map((one) => found('loop', serverName(one)));
+  return back.map((item) => found('loop', serverName(item)));
 }
 
 /** Tests what `asked` holds; `all` are these and the answers before. */
 export async function checkAnswers(
-  parts: CheckParts,
-  { asked, all, partner }: { asked: Answers; all: Answers; partner: string | null },
+  deps: CheckDeps,
+  { asked: request, all, partner }: { asked: Answers; all: Answers; partner: string | null },
 ): Promise<Finding[]> {
-  const { settings } = parts;
+  const { settings } = deps;
   const hostname = all.hostname ?? settings.hostname;
-  const asking = { hostname, send: settings.send };
+  const options = { hostname, send: settings.send };
   const postmasters = (all.domains ?? []).map((domain) => `postmaster@${domain}`);
 
   async function servers(): Promise<Finding[]> {
-    const { mailServer, nextHop, listen } = asked;
+    const { mailServer, nextHop, listen } = request;
     const loops = mailServer || nextHop || listen ? loopsIn(all, settings) : [];
     if (loops.length > 0) return loops;
     const own = mailServer && 'host' in mailServer ? mailServer : null;
-    const inward = own ? await tryServer(own, asking, { sender: '', recipients: postmasters }) : [];
+    const inward = own ? await probeServer(own, options, { sender: '', recipients: postmasters }) : [];
     return [...inward, ...(nextHop ? await outward(nextHop) : [])];
   }
 
   async function outward(hop: NonNullable<Answers['nextHop']>): Promise<Finding[]> {
     const mail = { sender: postmasters[0] ?? '', recipients: partner === null ? [] : [partner] };
     const hint = partner === null ? [found('no-partner')] : [];
-    if (hop.kind === 'relay') return [...(await tryServer(hop, asking, mail)), ...hint];
+    if (hop.kind === 'relay') return [...(await probeServer(hop, options, mail)), ...hint];
     if (partner === null) return hint;
-    const hosts = await mxHosts(parts, partner.slice(partner.lastIndexOf('@') + 1));
+    const hosts = await mxHosts(deps, partner.slice(partner.lastIndexOf('@') + 1));
     if ('code' in hosts) return [hosts];
-    return tryServer({ host: hosts[0], port: SMTP_PORT, tls: 'opportunistic' }, asking, mail);
+    return probeServer({ host: hosts[0], port: SMTP_PORT, tls: 'opportunistic' }, options, mail);
   }
 
-  const { listen } = asked;
-  const list = asked.authority ? listListener(all, hostname) : null;
+  const { listen } = request;
+  const list = request.authority ? listListener(all, hostname) : null;
   const findings = await Promise.all([
-    ...(asked.hostname ? [checkName(parts, asked.hostname)] : []),
-    ...(asked.domains ?? []).map((domain) => checkDomain(parts, domain, hostname)),
+    ...(request.hostname ? [checkName(deps, request.hostname)] : []),
+    ...(request.domains ?? []).map((domain) => checkDomain(deps, domain, hostname)),
     ...(listen
       ? [listen.insidePort, listen.outsidePort].map((p) => checkPort(settings, listen.address, p))
       : []),
-    ...(asked.authority?.kind === 'own' ? [checkName(parts, new URL(asked.authority.crlUrl).hostname)] : []),
+    ...(request.authority?.kind === 'own'
+      ? [checkName(deps, new URL(request.authority.crlUrl).hostname)]
+      : []),
     ...(list ? [checkPort(settings, list.address, list.port)] : []),
     servers(),
   ]);
-  return [...new Map(findings.flat().map((one) => [one.text, one])).values()];
+  return [...new Map(findings.flat().map((item) => [item.text, item])).values()];
 }

@@ -3,19 +3,22 @@ import { isIPv6 } from 'node:net';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
-interface Door {
+interface Listener {
   readonly host: string;
   readonly port: number;
 }
 
 /** Where the gateway takes mail from inside, as another machine dials it. */
-export function insideDoor({ receive, hostname }: Settings): Door | null {
-  const door = receive.listeners.find(({ zone }) => zone === 'inside');
-  if (!door) return null;
-  return { host: ['0.0.0.0', '::'].includes(door.address) ? hostname : door.address, port: door.port };
+export function internalListener({ receive, hostname }: Settings): Listener | null {
+  const listener = receive.listeners.find(({ zone }) => zone === 'inside');
+  if (!listener) return null;
+  return {
+    host: ['0.0.0.0', '::'].includes(listener.address) ? hostname : listener.address,
+    port: listener.port,
+  };
 }
 
-export function serverLines({ mailServer }: Answers, { host, port }: Door): string | null {
+export function mailServerConfig({ mailServer }: Answers, { host, port }: Listener): string | null {
   if (mailServer?.kind === 'postfix')
     return [
       `postconf -e 'relayhost = [${isIPv6(host) ? 'ipv6:' : ''}${host}]:${port}'`,

@@ -6,7 +6,7 @@ import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type Finding, found } from './findings.ts';
 
-const ANSWER_MS = 15_000; // Exchange delays what it refuses by 5 s; somebody waits for it.
+const RESPONSE_TIMEOUT_MS = 15_000; // Exchange delays what it refuses by 5 s; somebody waits for it.
 
 export interface Server {
   readonly host: string;
@@ -15,14 +15,14 @@ export interface Server {
 }
 
 /** The gateway, by the name that it will have. */
-export type Asking = Pick<Settings, 'hostname' | 'send'>;
+export type ProbeOptions = Pick<Settings, 'hostname' | 'send'>;
 
 export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${bracketed(host)}:${port}`;
 
-async function open({ host, port, tls }: Server, { hostname, send }: Asking): Promise<QuestionSession> {
+async function open({ host, port, tls }: Server, { hostname, send }: ProbeOptions): Promise<QuestionSession> {
   const { openQuestionSession } = await import('#node/mail/smtp-client/probe-session.ts');
   const spec = { key: host, way: { kind: 'host', host }, port, tls, user: null, passwordFile: null } as const;
-  return openQuestionSession(spec, hostname, send, ANSWER_MS);
+  return openQuestionSession(spec, hostname, send, RESPONSE_TIMEOUT_MS);
 }
 
 const causeOf = (error: unknown): string => (error as { reply?: string }).reply ?? (error as Error).message;
@@ -37,8 +37,8 @@ function unreached(server: Server, error: unknown): Finding {
 }
 
 /** Null: a session of this level opens. */
-const faultAt = (server: Server, tls: TlsLevel, asking: Asking): Promise<unknown> =>
-  open({ ...server, tls }, asking).then(
+const faultAt = (server: Server, tls: TlsLevel, options: ProbeOptions): Promise<unknown> =>
+  open({ ...server, tls }, options).then(
     (session) => {
       session.quit();
       return null;
@@ -46,11 +46,11 @@ const faultAt = (server: Server, tls: TlsLevel, asking: Asking): Promise<unknown
     (error: unknown) => error,
   );
 
-async function tlsOf(server: Server, asking: Asking): Promise<Finding[]> {
+async function tlsOf(server: Server, options: ProbeOptions): Promise<Finding[]> {
   const name = serverName(server);
-  const unverified = await faultAt(server, 'verified', asking);
+  const unverified = await faultAt(server, 'verified', options);
   if (unverified === null) return [found('tls-verified', name)];
-  const unusable = await faultAt(server, 'mandatory', asking);
+  const unusable = await faultAt(server, 'mandatory', options);
   const seen =
     unusable === null
       ? found('tls-unverified', name, causeOf(unverified))
@@ -61,11 +61,11 @@ async function tlsOf(server: Server, asking: Asking): Promise<Finding[]> {
 
 async function takes(
   server: Server,
-  asking: Asking,
+  options: ProbeOptions,
   sender: string,
   to: readonly string[],
 ): Promise<Finding[]> {
-  const session = await open(server, asking);
+  const session = await open(server, options);
   try {
     const greeted = await session.ask(`MAIL FROM:<${sender}>`);
     const all: Finding[] = [];
@@ -80,32 +80,32 @@ async function takes(
 }
 
 /** No mail is sent. */
-export async function tryServer(
+export async function probeServer(
   server: Server,
-  asking: Asking,
+  options: ProbeOptions,
   { sender, recipients }: { readonly sender: string; readonly recipients: readonly string[] },
 ): Promise<Finding[]> {
-  const fault = await faultAt(server, 'none', asking);
+  const fault = await faultAt(server, 'none', options);
   if (fault !== null) return [unreached(server, fault)];
-  const seen = [found('server-answers', serverName(server)), ...(await tlsOf(server, asking))];
+  const seen = [found('server-answers', serverName(server)), ...(await tlsOf(server, options))];
   if (recipients.length === 0 || seen.some(({ tone }) => tone === 'bad')) return seen;
-  const taken = await takes(server, asking, sender, recipients).catch((error) => [unreached(server, error)]);
+  const taken = await takes(server, options, sender, recipients).catch((error) => [unreached(server, error)]);
   return [...seen, ...taken];
 }
 
 /** `lines` begin with no dot. Null: the server has taken it; else why not. */
 export async function handOver(
   server: Server,
-  asking: Asking,
+  options: ProbeOptions,
   mail: { readonly sender: string; readonly recipient: string; readonly lines: readonly string[] },
 ): Promise<string | null> {
   let session: QuestionSession | null = null;
   try {
-    session = await open(server, asking);
+    session = await open(server, options);
     const envelope = [`MAIL FROM:<${mail.sender}>`, `RCPT TO:<${mail.recipient}>`];
-    for (const said of [...envelope, 'DATA', [...mail.lines, '.'].join('\r\n')]) {
-      const reply = await session.ask(said);
-      if (!reply.startsWith(said === 'DATA' ? '3' : '2')) return reply;
+    for (const text of [...envelope, 'DATA', [...mail.lines, '.'].join('\r\n')]) {
+      const reply = await session.ask(text);
+      if (!reply.startsWith(text === 'DATA' ? '3' : '2')) return reply;
     }
     return null;
   } catch (error) {

@@ -57,7 +57,7 @@ interface Situation {
   readonly namesAuthority: boolean;
 }
 
-export function answeredSettings(answers: Answers, situation: Situation): EntryChange[] {
+export function settingsFromAnswers(answers: Answers, situation: Situation): EntryChange[] {
   const { hostname, authority } = answers;
   const of = valuesOf(situation.text);
   const wanted: Record<string, unknown> = hostname ? { hostname } : {};

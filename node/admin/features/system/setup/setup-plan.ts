@@ -6,7 +6,7 @@ import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
 import { guardedDraft, refusing } from '#node/admin/features/system/settings/guarded-draft.ts';
 import { differenceOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { isWanted } from '#node/host/supervisor/process-table.ts';
@@ -19,17 +19,17 @@ import { type Settings, settingsSchema } from '#node/platform/config/settings.ts
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { loopsIn } from './check-answers.ts';
 import { type Finding, found } from './findings.ts';
-import { answeredSettings, authorityName } from './settings-from-answers.ts';
+import { authorityName, settingsFromAnswers } from './settings-from-answers.ts';
 import type { SetupPlan } from './setup-types.ts';
 
 export const EXAMPLE = settingsSchema.parse({});
 
-export const domainsOf = ({ models }: PortParts): string[] =>
+export const domainsOf = ({ models }: ServiceDeps): string[] =>
   [...models.people.domains()].map(({ domain }) => domain);
 
-export async function presentAuthority(parts: PortParts) {
-  const { settings, layout } = parts;
-  const root = await readAuthority(parts);
+export async function presentAuthority(deps: ServiceDeps) {
+  const { settings, layout } = deps;
+  const root = await readAuthority(deps);
   const value = (type: string): string => (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
   // In a cluster other gateways may have sent mail.
   const isUnknownOutside = settings.tryOut && !isWanted('peer', settings, layout);
@@ -38,7 +38,7 @@ export async function presentAuthority(parts: PortParts) {
     organization: value(OID.organizationName),
     country: value(OID.countryName),
     crlUrl: root?.facts.crlUrl ?? '',
-    mayBeNamed: isUnknownOutside && (await mayRootBeReplaced(parts)),
+    mayBeNamed: isUnknownOutside && (await mayRootBeReplaced(deps)),
   };
 }
 
@@ -71,16 +71,16 @@ export interface Planned {
   readonly book: RuleBook | null;
 }
 
-export async function planned(parts: PortParts, answers: Answers, leaveTryOut: boolean): Promise<Planned> {
-  const { settings, models } = parts;
+export async function planned(deps: ServiceDeps, answers: Answers, leaveTryOut: boolean): Promise<Planned> {
+  const { settings, models } = deps;
   const leavesTryOut = settings.tryOut && leaveTryOut;
   const staysTryOut = settings.tryOut && !leaveTryOut;
-  const [present, wanted] = [domainsOf(parts), answers.domains ?? []];
+  const [present, wanted] = [domainsOf(deps), answers.domains ?? []];
   const removedDomains = present.filter((d) => leavesTryOut && d === TRY_OUT_DOMAIN && !wanted.includes(d));
   const addedDomains = wanted.filter((domain) => !present.includes(domain));
   const domains = [...present, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
 
-  const root = await presentAuthority(parts);
+  const root = await presentAuthority(deps);
   const own = root.mayBeNamed && answers.authority?.kind === 'own' ? answers.authority : null;
   const isNew = own && (['organization', 'country', 'crlUrl'] as const).some((key) => own[key] !== root[key]);
   const isExample = leavesTryOut && !own && root.organization === EXAMPLE.ca.organization;
@@ -88,7 +88,7 @@ export async function planned(parts: PortParts, answers: Answers, leaveTryOut: b
   const text = refusing(() => settingsText(settings));
   // Other domains of a working gateway may have other servers.
   const situation = { text, domains: answers.domains ?? domains, staysTryOut, namesAuthority: own !== null };
-  const draft = guardedDraft(settings, answeredSettings(answers, situation));
+  const draft = guardedDraft(settings, settingsFromAnswers(answers, situation));
 
   const chosen = answers.rules ? bookOf(answers.rules) : null;
   const book = isDeepStrictEqual(chosen, models.policy.published?.book) ? null : chosen;

@@ -2,37 +2,37 @@
 import { z } from 'zod';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { SetupPort } from './setup-types.ts';
+import type { SetupService } from './setup-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly setup: SetupPort;
+  interface AdminServices {
+    readonly setup: SetupService;
   }
 }
 
 const address = line(320).regex(/^[\x21-\x7e]+$/, 'an address, without spaces and accents');
 const leaveTryOut = z.boolean().default(false);
 
-export const setupProcedures = router({
+export const setupRouter = router({
   state: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.ports.setup.state(),
+    ({ ctx }) => ctx.services.setup.state(),
   ),
   answer: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema }))
-    .mutation(({ ctx, input }) => ctx.ports.setup.answer(input.answers, actorOf(ctx, 'first run'))),
+    .mutation(({ ctx, input }) => ctx.services.setup.answer(input.answers, actorOf(ctx, 'first run'))),
   decline: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({}))
-    .mutation(({ ctx }) => ctx.ports.setup.decline(actorOf(ctx, 'first run'))),
+    .mutation(({ ctx }) => ctx.services.setup.decline(actorOf(ctx, 'first run'))),
   check: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema, partner: address.optional() }))
-    .mutation(({ ctx, input }) => ctx.ports.setup.check(input)),
+    .mutation(({ ctx, input }) => ctx.services.setup.check(input)),
   plan: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ leaveTryOut }))
-    .query(({ ctx, input }) => ctx.ports.setup.plan(input)),
+    .query(({ ctx, input }) => ctx.services.setup.plan(input)),
   carryOut: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ leaveTryOut, reason }))
-    .mutation(forwardTo((ports) => ports.setup.apply)),
+    .mutation(forwardTo((services) => services.setup.apply)),
   sendTestMail: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ sender: address, recipient: address }))
-    .mutation(({ ctx, input }) => ctx.ports.setup.sendTestMail(input)),
+    .mutation(({ ctx, input }) => ctx.services.setup.sendTestMail(input)),
 });

@@ -4,28 +4,34 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { PolicyPort } from '#node/admin/features/policy/rules/policy-types.ts';
-import type { TakeUp } from '#node/admin/features/system/settings/apply-settings.ts';
+import type { PolicyService } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { SettingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
-import type { PeoplePort } from '#node/admin/features/users/users/users-types.ts';
+import type { UsersService } from '#node/admin/features/users/users/users-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, perform, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  metaOf,
+  perform,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { TRY_OUT_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
-import { type CheckParts, checkAnswers } from './check-answers.ts';
-import { insideDoor, serverLines } from './mail-server-config.ts';
+import { type CheckDeps, checkAnswers } from './check-answers.ts';
+import { internalListener, mailServerConfig } from './mail-server-config.ts';
 import { serverName } from './probe-server.ts';
 import { bookOf, domainsOf, EXAMPLE, type Planned, planned, presentAuthority } from './setup-plan.ts';
-import type { SetupPort } from './setup-types.ts';
+import type { SetupService } from './setup-types.ts';
 import { sendTestMail } from './test-message.ts';
 
-interface SetupParts extends PortParts, CheckParts {
-  readonly taking: TakeUp;
-  readonly people: Pick<PeoplePort, 'addDomain' | 'removeDomain'>;
-  readonly policy: Pick<PolicyPort, 'state' | 'saveDraft' | 'publish'>;
+interface SetupDeps extends ServiceDeps, CheckDeps {
+  readonly taking: SettingsApplier;
+  readonly people: Pick<UsersService, 'addDomain' | 'removeDomain'>;
+  readonly policy: Pick<PolicyService, 'state' | 'saveDraft' | 'publish'>;
 }
 
 /** As they are kept; what would be refused at the end is refused at its question. */
@@ -45,7 +51,7 @@ function checked(answers: Answers): Answers {
 /** Each command of one request records its own events. */
 const again = (by: Actor): Actor => ({ ...by, requestId: randomUUID(), atMs: Date.now() });
 
-async function publish({ policy }: SetupParts, book: RuleBook, by: Actor): Promise<void> {
+async function publish({ policy }: SetupDeps, book: RuleBook, by: Actor): Promise<void> {
   const { draft, version } = await policy.state();
   if (draft === null) await policy.saveDraft({ book, version }, again(by));
   else if (!isDeepStrictEqual(draft.book, book))
@@ -54,66 +60,66 @@ async function publish({ policy }: SetupParts, book: RuleBook, by: Actor): Promi
 }
 
 /** Before the settings: no mail leaves by rules or with certificates that were about to be replaced. */
-async function changeLog(parts: SetupParts, { plan, draft, book }: Planned, by: Actor): Promise<void> {
-  if (book) await publish(parts, book, by);
+async function changeLog(deps: SetupDeps, { plan, draft, book }: Planned, by: Actor): Promise<void> {
+  if (book) await publish(deps, book, by);
   if (plan.authority !== null) {
-    const issued = [...parts.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
+    const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
     const fingerprints = issued.map(({ facts }) => facts.sha256);
-    await replaceRoot(parts, caSettingsOf(draft.settings), fingerprints, metaOf(again(by))).catch(
+    await replaceRoot(deps, caSettingsOf(draft.settings), fingerprints, metaOf(again(by))).catch(
       (error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       },
     );
-    await seen(parts);
+    await awaitReadModels(deps);
   }
-  for (const domain of plan.addedDomains) await parts.people.addDomain({ domain }, again(by));
-  for (const domain of plan.removedDomains) await parts.people.removeDomain({ domain }, again(by));
+  for (const domain of plan.addedDomains) await deps.people.addDomain({ domain }, again(by));
+  for (const domain of plan.removedDomains) await deps.people.removeDomain({ domain }, again(by));
 }
 
-export function setupPort(parts: SetupParts): SetupPort {
-  const { settings, ledger } = parts;
+export function setupService(deps: SetupDeps): SetupService {
+  const { settings, ledger } = deps;
   const stream = firstRunStream(settings.node);
   const run = async () =>
     foldStream(
       firstRunDecider,
       await ledger.readStream(stream).catch((error: Error) => {
-        throw unavailable(error);
+        throw toRefusal(error);
       }),
     );
   return {
     async state() {
       const { answers, isDeclined } = await run();
       const { tryOut, hostname } = settings;
-      const domains = domainsOf(parts);
+      const domains = domainsOf(deps);
       const isUntouched = hostname === EXAMPLE.hostname && domains.every((d) => d === TRY_OUT_DOMAIN);
-      const { name, mayBeNamed } = await presentAuthority(parts);
-      const door = tryOut ? null : insideDoor(settings);
+      const { name, mayBeNamed } = await presentAuthority(deps);
+      const listener = tryOut ? null : internalListener(settings);
       return {
         ...{ answers, tryOut, hostname, domains, authority: { name, mayBeNamed } },
         isOffered: tryOut && !isDeclined && (isUntouched || Object.keys(answers).length > 0),
-        lines: door && serverLines(answers, door),
-        inside: door && serverName(door),
+        lines: listener && mailServerConfig(answers, listener),
+        inside: listener && serverName(listener),
       };
     },
     async answer(given, by) {
       const command = { type: 'AnswerFirstRun', answers: checked(given), at: by.atMs } as const;
-      await perform(parts, firstRunDecider, stream, command, by);
+      await perform(deps, firstRunDecider, stream, command, by);
     },
     async decline(by) {
-      await perform(parts, firstRunDecider, stream, { type: 'DeclineFirstRun', at: by.atMs }, by);
+      await perform(deps, firstRunDecider, stream, { type: 'DeclineFirstRun', at: by.atMs }, by);
     },
     async check({ answers, partner }) {
-      const asked = checked(answers);
-      const all = { ...(await run()).answers, ...asked };
-      return checkAnswers(parts, { asked, all, partner: partner ? addressOf(partner) : null });
+      const request = checked(answers);
+      const all = { ...(await run()).answers, ...request };
+      return checkAnswers(deps, { asked: request, all, partner: partner ? addressOf(partner) : null });
     },
-    plan: async ({ leaveTryOut }) => (await planned(parts, (await run()).answers, leaveTryOut)).plan,
+    plan: async ({ leaveTryOut }) => (await planned(deps, (await run()).answers, leaveTryOut)).plan,
     async apply({ leaveTryOut }, by) {
-      const all = await planned(parts, (await run()).answers, leaveTryOut);
+      const all = await planned(deps, (await run()).answers, leaveTryOut);
       const bad = all.plan.findings.find(({ tone }) => tone === 'bad');
       if (bad) throw new AdminRefusal('not-allowed', bad.text);
-      return parts.taking.apply(all.draft, by, () => changeLog(parts, all, by));
+      return deps.taking.apply(all.draft, by, () => changeLog(deps, all, by));
     },
-    sendTestMail: (request) => sendTestMail(parts, request),
+    sendTestMail: (request) => sendTestMail(deps, request),
   };
 }

@@ -37,7 +37,7 @@ export interface SetupPlan {
   readonly findings: readonly Finding[];
 }
 
-export interface SetupPort {
+export interface SetupService {
   state(): Promise<SetupState>;
   answer(answers: Answers, by: Actor): Promise<void>;
   decline(by: Actor): Promise<void>;

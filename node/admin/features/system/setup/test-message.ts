@@ -2,18 +2,18 @@
 import { randomUUID } from 'node:crypto';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { found } from './findings.ts';
-import { insideDoor } from './mail-server-config.ts';
+import { internalListener } from './mail-server-config.ts';
 import { handOver, type Server, serverName } from './probe-server.ts';
 import type { SentTestMail } from './setup-types.ts';
 
 function firstServer(settings: Settings, sender: string): Server | null {
   if (settings.tryOut) {
-    const door = insideDoor({ ...settings, hostname: '127.0.0.1' });
-    return door && { ...door, tls: 'none' };
+    const listener = internalListener({ ...settings, hostname: '127.0.0.1' });
+    return listener && { ...listener, tls: 'none' };
   }
   const row = rowFinder(settings.send.routes)(sender);
   // The route for all others leads away: the mail would leave past the gateway.
@@ -21,10 +21,10 @@ function firstServer(settings: Settings, sender: string): Server | null {
 }
 
 export async function sendTestMail(
-  { settings, models }: PortParts,
-  typed: { readonly sender: string; readonly recipient: string },
+  { settings, models }: ServiceDeps,
+  input: { readonly sender: string; readonly recipient: string },
 ): Promise<SentTestMail> {
-  const [sender, recipient] = [addressOf(typed.sender), addressOf(typed.recipient)];
+  const [sender, recipient] = [addressOf(input.sender), addressOf(input.recipient)];
   if (models.people.domainOf(sender) === null || models.people.domainOf(recipient) !== null)
     throw new AdminRefusal(
       'not-allowed',

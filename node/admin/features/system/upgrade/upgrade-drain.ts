@@ -7,10 +7,10 @@ import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { type DrainMode, keepsDrained, type Upgrade } from '#domain/cluster/upgrade.ts';
-import type { StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
-import { actOnMachine, machineState } from '#node/admin/features/system/host/local-host.ts';
+import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
+import { machineState, runHostAction } from '#node/admin/features/system/host/local-host.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { isDrained } from '#node/cluster/shadow/drain-protocol.ts';
 import { DONE, type StepOutcome } from '#node/host/upgrade/upgrade-steps.ts';
@@ -18,10 +18,10 @@ import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
 const OBEYED_MS = 2000; // A run level counts within a second.
 
-export type DrainParts = PortParts & { readonly others: Pick<OthersClient, 'drain'> };
+export type DrainDeps = ServiceDeps & { readonly others: Pick<OthersClient, 'drain'> };
 
 /** What a gateway does for an upgrade is recorded with the operator's reason. */
-export function byGateway({ models }: PortParts, node: string): Actor {
+export function byGateway({ models }: ServiceDeps, node: string): Actor {
   const { version = '', reason = '' } = models.upgrade.last ?? {};
   return {
     actor: `node/${node}`,
@@ -35,47 +35,47 @@ export function byGateway({ models }: PortParts, node: string): Actor {
 export async function departureBy({
   models,
   ledger,
-}: PortParts): Promise<Partial<Record<'upgrade' | 'operator', Departure>>> {
+}: ServiceDeps): Promise<Partial<Record<'upgrade' | 'operator', Departure>>> {
   const { departure } = models.gateways;
   if (departure === null) return {};
   if (departure.aim === 'out') return { operator: departure };
-  const begun = (await ledger.readStream(CLUSTER_STREAM)).findLast(({ kind }) => kind === 'DepartureBegun');
-  return begun?.actor === `node/${departure.node}` ? { upgrade: departure } : { operator: departure };
+  const started = (await ledger.readStream(CLUSTER_STREAM)).findLast(({ kind }) => kind === 'DepartureBegun');
+  return started?.actor === `node/${departure.node}` ? { upgrade: departure } : { operator: departure };
 }
 
 /** Who has set a run level at which no mail is accepted; null: mail runs. */
-function pausedBy({ layout }: PortParts): 'upgrade' | 'operator' | null {
+function pausedBy({ layout }: ServiceDeps): 'upgrade' | 'operator' | null {
   const set = readRunLevel(layout);
   if (set === null || set.level === 'running') return null;
   return set.actor.startsWith('node/') ? 'upgrade' : 'operator';
 }
 
-export async function isDrainedByOperator(parts: PortParts, node: string): Promise<boolean> {
-  const { operator } = await departureBy(parts);
-  return (operator?.node === node && operator.givenUp === '') || pausedBy(parts) === 'operator';
+export async function isDrainedByOperator(deps: ServiceDeps, node: string): Promise<boolean> {
+  const { operator } = await departureBy(deps);
+  return (operator?.node === node && operator.givenUp === '') || pausedBy(deps) === 'operator';
 }
 
-export function drainFor(parts: DrainParts, status: StatusPort, node: string) {
+export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
   async function handOver({ revision }: Upgrade): Promise<StepOutcome> {
-    const isLeaving = (): boolean => parts.models.gateways.departure?.node === node;
+    const isLeaving = (): boolean => deps.models.gateways.departure?.node === node;
     if (!isLeaving()) {
       // Once for this step: an operator who calls it off is not overruled.
-      const by = { ...byGateway(parts, node), requestId: `upgrade/${node}/${revision}` };
+      const by = { ...byGateway(deps, node), requestId: `upgrade/${node}/${revision}` };
       const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: by.atMs } as const;
-      await perform(parts, clusterDecider, CLUSTER_STREAM, command, by);
+      await perform(deps, clusterDecider, CLUSTER_STREAM, command, by);
     }
     if (!isLeaving()) return { kind: 'fault', why: 'an operator has called off its drain' };
-    const givenUp = parts.models.gateways.departure?.givenUp;
+    const givenUp = deps.models.gateways.departure?.givenUp;
     if (givenUp) return { kind: 'fault', why: givenUp };
-    const state = await parts.others.drain(node);
+    const state = await deps.others.drain(node);
     if (!state?.draining) return { kind: 'waits', why: 'it has not begun to hand over its mails' };
     return isDrained(state) ? DONE : { kind: 'goes-on', why: `${state.left} mails are left` };
   }
 
   async function pause(): Promise<StepOutcome> {
-    if (pausedBy(parts) === null)
-      await actOnMachine(parts, { act: 'run-level', level: 'draining' }, byGateway(parts, node));
-    const { mails, runLevel } = await machineState(parts, { status: () => status.status({ quietly: true }) });
+    if (pausedBy(deps) === null)
+      await runHostAction(deps, { act: 'run-level', level: 'draining' }, byGateway(deps, node));
+    const { mails, runLevel } = await machineState(deps, { status: () => status.status({ quietly: true }) });
     const left = mails.inLine + mails.fresh;
     if (left > 0) return { kind: 'waits', why: `${left} mails are being worked on` };
     return Date.now() - (runLevel?.sinceMs ?? 0) > OBEYED_MS
@@ -90,15 +90,15 @@ export function drainFor(parts: DrainParts, status: StatusPort, node: string) {
 }
 
 /** Calls off the departure of `node` if an upgrade has begun it and needs it no more. */
-export async function endHandOver(parts: PortParts, node: string, by: Actor): Promise<void> {
-  if (parts.models.gateways.departure?.node !== node || keepsDrained(parts.models.upgrade.last, node)) return;
-  if (!(await departureBy(parts)).upgrade) return;
-  await perform(parts, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node, at: by.atMs }, by);
+export async function endHandOver(deps: ServiceDeps, node: string, by: Actor): Promise<void> {
+  if (deps.models.gateways.departure?.node !== node || keepsDrained(deps.models.upgrade.last, node)) return;
+  if (!(await departureBy(deps)).upgrade) return;
+  await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node, at: by.atMs }, by);
 }
 
 /** This gateway accepts mail again, unless the upgrade still needs it drained. */
-export async function endOwnDrain(parts: PortParts, node: string): Promise<void> {
-  await endHandOver(parts, node, byGateway(parts, node));
-  if (pausedBy(parts) === 'upgrade' && !keepsDrained(parts.models.upgrade.last, node))
-    await actOnMachine(parts, { act: 'run-level', level: 'running' }, byGateway(parts, node));
+export async function endOwnDrain(deps: ServiceDeps, node: string): Promise<void> {
+  await endHandOver(deps, node, byGateway(deps, node));
+  if (pausedBy(deps) === 'upgrade' && !keepsDrained(deps.models.upgrade.last, node))
+    await runHostAction(deps, { act: 'run-level', level: 'running' }, byGateway(deps, node));
 }

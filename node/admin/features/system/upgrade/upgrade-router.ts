@@ -1,11 +1,11 @@
 /** Procedures about a new version for all gateways. */
 import { z } from 'zod';
 import { actorOf, change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { UpgradePort } from './upgrade-types.ts';
+import type { UpgradeService } from './upgrade-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly upgrade: UpgradePort;
+  interface AdminServices {
+    readonly upgrade: UpgradeService;
   }
 }
 
@@ -15,17 +15,17 @@ const withoutDrain = z.boolean().default(false);
 /** The default: a gateway has 150 seconds to stop, and then has to be unpacked and to start. */
 const minutes = z.number().int().min(1).max(240).default(5);
 
-export const upgradeProcedures = router({
+export const upgradeRouter = router({
   status: read({
     access: 'cluster',
     roles: ['system-operator', 'network-operator'],
     scope: 'gateway',
     past: false,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.upgrade.status()),
+  }).query(({ ctx }) => ctx.services.upgrade.status()),
   plan: read({ access: 'cluster', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ version: version.optional(), withoutDrain }))
-    .query(({ ctx, input }) => ctx.ports.upgrade.plan(input)),
+    .query(({ ctx, input }) => ctx.services.upgrade.plan(input)),
   begin: change({
     access: 'cluster',
     scope: 'gateway',
@@ -33,11 +33,11 @@ export const upgradeProcedures = router({
     dangerous: true, // An upgrade cannot be undone.
   })
     .input(z.strictObject({ version, withoutDrain, minutes, reason }))
-    .mutation(forwardTo((ports) => ports.upgrade.begin)),
+    .mutation(forwardTo((services) => services.upgrade.begin)),
   goOn: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ withoutDrain, reason }))
-    .mutation(forwardTo((ports) => ports.upgrade.goOn)),
+    .mutation(forwardTo((services) => services.upgrade.goOn)),
   cancel: change({ access: 'cluster', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.ports.upgrade.cancel(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.upgrade.cancel(actorOf(ctx, input.reason))),
 });

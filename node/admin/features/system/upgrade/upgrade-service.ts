@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { turnOf, UPGRADE_STREAM, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
-import type { StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, refusal, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { perform, refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import {
   commonOffers,
   drainModeOf,
@@ -18,9 +18,9 @@ import type { Installer } from '#node/host/upgrade/installer.ts';
 import { UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { AskedUpgrade } from '#projections/upgrade.ts';
-import { byGateway, type DrainParts, drainFor, endHandOver, endOwnDrain } from './upgrade-drain.ts';
-import { type SurveyParts, surveyor } from './upgrade-survey.ts';
-import type { UpgradePlan, UpgradePort, UpgradeRow } from './upgrade-types.ts';
+import { byGateway, type DrainDeps, drainFor, endHandOver, endOwnDrain } from './upgrade-drain.ts';
+import { type SurveyDeps, surveyor } from './upgrade-survey.ts';
+import type { UpgradePlan, UpgradeRow, UpgradeService } from './upgrade-types.ts';
 
 const TURN_MS = 3000; // The other one answers from memory.
 
@@ -28,67 +28,67 @@ const question = z.object({ ask: z.enum(['upgrade-facts', 'upgrade-turn']) });
 const turnAnswer = z.object({ waitsFor: z.string() });
 
 export interface Upgrades {
-  readonly port: UpgradePort;
+  readonly service: UpgradeService;
   /** To another gateway's question; null: it is about something else. */
-  answer(asked: unknown): Promise<unknown> | null;
+  answer(request: unknown): Promise<unknown> | null;
   /** Every few seconds. Rejects with the errors of the log. */
   look(): Promise<void>;
 }
 
-type UpgradeParts = SurveyParts & DrainParts;
+type UpgradeDeps = SurveyDeps & DrainDeps;
 
-export function upgrades(parts: UpgradeParts, status: StatusPort, installer: Installer): Upgrades {
-  const { models, cluster, others, settings } = parts;
-  const { ownFacts, ...looks } = surveyor(parts, status, installer);
-  const chore = new UpgradeJob();
+export function upgrades(deps: UpgradeDeps, status: StatusService, installer: Installer): Upgrades {
+  const { models, cluster, others, settings } = deps;
+  const { ownFacts, ...looks } = surveyor(deps, status, installer);
+  const job = new UpgradeJob();
   let self: string | undefined;
 
   /** Null: it does not answer. */
   async function waitOf(node: string): Promise<string | null> {
-    if (node === (await cluster.view()).self) return chore.waitsFor;
+    if (node === (await cluster.view()).self) return job.waitsFor;
     const text = await others.waiting(node, JSON.stringify({ ask: 'upgrade-turn' }), TURN_MS);
     return text === null ? null : (turnAnswer.safeParse(JSON.parse(text)).data?.waitsFor ?? null);
   }
 
   return {
-    port: upgradePort(parts, looks.survey, waitOf),
-    answer(asked) {
-      const ask = question.safeParse(asked).data?.ask;
+    service: upgradeService(deps, looks.survey, waitOf),
+    answer(request) {
+      const ask = question.safeParse(request).data?.ask;
       if (ask === undefined) return null;
-      return ask === 'upgrade-facts' ? ownFacts() : Promise.resolve({ waitsFor: chore.waitsFor });
+      return ask === 'upgrade-facts' ? ownFacts() : Promise.resolve({ waitsFor: job.waitsFor });
     },
     async look() {
       if (models.upgrade.last === null) return;
       self ??= (await cluster.view()).self;
       const node = self;
       const upgrade = models.upgrade.last; // Before the drain is ended: a step must not find that of an earlier try.
-      await endOwnDrain(parts, node);
-      await chore.look(upgrade, {
+      await endOwnDrain(deps, node);
+      await job.look(upgrade, {
         ...{ ...looks, node, name: settings.node, version: VERSION, installer },
-        drain: drainFor(parts, status, node),
+        drain: drainFor(deps, status, node),
         answers: async (other) => ((await cluster.view()).quorum ? (await waitOf(other)) !== null : null),
-        record: (command) => record(parts, command, byGateway(parts, node)),
+        record: (command) => record(deps, command, byGateway(deps, node)),
         nowMs: () => performance.now(),
       });
     },
   };
 }
 
-async function record(parts: UpgradeParts, command: UpgradeCommand, by: Actor): Promise<void> {
-  await perform(parts, upgradeDecider, UPGRADE_STREAM, command, by);
+async function record(deps: UpgradeDeps, command: UpgradeCommand, by: Actor): Promise<void> {
+  await perform(deps, upgradeDecider, UPGRADE_STREAM, command, by);
 }
 
-const asked = <T>(doing: Promise<T>): Promise<T> =>
+const query = <T>(doing: Promise<T>): Promise<T> =>
   doing.catch((error: Error) => {
-    throw unavailable(error);
+    throw toRefusal(error);
   });
 
-function upgradePort(
-  parts: UpgradeParts,
+function upgradeService(
+  deps: UpgradeDeps,
   survey: () => Promise<Survey>,
   waitOf: (node: string) => Promise<string | null>,
-): UpgradePort {
-  const { models, cluster } = parts;
+): UpgradeService {
+  const { models, cluster } = deps;
 
   async function rowOf(upgrade: AskedUpgrade): Promise<UpgradeRow> {
     const { version, state, actor, reason, begunAtMs, at: changedAtMs, done, step, way, cause } = upgrade;
@@ -101,7 +101,7 @@ function upgradePort(
 
   return {
     async status() {
-      const { members } = await asked(cluster.view());
+      const { members } = await query(cluster.view());
       const { last } = models.upgrade;
       const gateways = members.flatMap(({ name, role, version }) =>
         role === 'witness' ? [] : [{ name, version }],
@@ -110,32 +110,32 @@ function upgradePort(
         gateways,
         leftOut: last?.state === 'complete' ? leftOut(gateways, last.version) : [],
         witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
-        upgrade: last && (await asked(rowOf(last))),
+        upgrade: last && (await query(rowOf(last))),
       };
     },
-    plan: async ({ version, withoutDrain }) => planOf(await asked(survey()), version, withoutDrain),
+    plan: async ({ version, withoutDrain }) => planOf(await query(survey()), version, withoutDrain),
     async begin({ version, withoutDrain, minutes }, by) {
       const { last } = models.upgrade;
       if (last?.state === 'running' && last.version === version) return;
       if (turnOf(last) !== null) throw refusal('another-upgrade');
-      const found = await asked(survey());
+      const found = await query(survey());
       const { obstacles } = planOf(found, version, withoutDrain);
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', `The upgrade cannot begin: ${obstacles.join('; ')}.`);
       const gateways = upgradeOrder(found, version).map(({ node, name }) => ({ node, name }));
-      const wish = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 };
-      await record(parts, { type: 'BeginUpgrade', ...wish, at: by.atMs }, by);
+      const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 };
+      await record(deps, { type: 'BeginUpgrade', ...request, at: by.atMs }, by);
     },
     async goOn({ withoutDrain }, by) {
-      const members = (await asked(cluster.view())).members.map(({ node }) => node);
-      await record(parts, { type: 'ResumeUpgrade', members, withoutDrain, at: by.atMs }, by);
+      const members = (await query(cluster.view())).members.map(({ node }) => node);
+      await record(deps, { type: 'ResumeUpgrade', members, withoutDrain, at: by.atMs }, by);
     },
     async cancel(by) {
-      await record(parts, { type: 'CallOffUpgrade', at: by.atMs }, by);
+      await record(deps, { type: 'CallOffUpgrade', at: by.atMs }, by);
       // A gateway ends its drain itself. One that is down cannot, and meanwhile no other one could be drained.
       const { departure } = models.gateways;
       if (departure)
-        await asked(endHandOver(parts, departure.node, { ...by, requestId: `${by.requestId}/stay` }));
+        await query(endHandOver(deps, departure.node, { ...by, requestId: `${by.requestId}/stay` }));
     },
   };
 }

@@ -2,9 +2,9 @@
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { isReady } from '#node/admin/features/monitoring/status/alarms.ts';
-import type { GatewayStatus, StatusPort } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type SeenMember, seenMembers } from '#node/cluster/membership/member/seen-members.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
@@ -15,7 +15,7 @@ import { departureBy, isDrainedByOperator } from './upgrade-drain.ts';
 
 const FACTS_MS = 30_000; // The other one asks apt.
 
-export interface SurveyParts extends PortParts {
+export interface SurveyDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
   readonly others: Pick<OthersClient, 'waiting'>;
 }
@@ -28,8 +28,8 @@ export interface Surveyor {
 }
 
 /** Its calls reject as those of the ledger do. */
-export function surveyor(parts: SurveyParts, port: StatusPort, installer: Installer): Surveyor {
-  const { cluster, ledger, others, settings } = parts;
+export function surveyor(deps: SurveyDeps, port: StatusService, installer: Installer): Surveyor {
+  const { cluster, ledger, others, settings } = deps;
 
   async function seen() {
     const [view, { engine, settling }, log] = await Promise.all([
@@ -48,8 +48,8 @@ export function surveyor(parts: SurveyParts, port: StatusPort, installer: Instal
     if (!status.log?.writable)
       return `it can make no changes (${status.log?.reason ?? 'its log does not answer'})`;
     const { view, members } = await seen();
-    const told = view.members.find(({ node }) => node === view.self)?.version;
-    if (told !== VERSION) return `its processes run two versions, ${told} and ${VERSION}`;
+    const reported = view.members.find(({ node }) => node === view.self)?.version;
+    if (reported !== VERSION) return `its processes run two versions, ${reported} and ${VERSION}`;
     const own = members.find(({ node }) => node === view.self);
     return view.mode === 'single' || !own ? '' : lagOf(own);
   }
@@ -62,7 +62,7 @@ export function surveyor(parts: SurveyParts, port: StatusPort, installer: Instal
       version: VERSION,
       unwell: (await unwell(status)) || installing.unwell,
       acceptsMail: isReady(status),
-      isDrained: await isDrainedByOperator(parts, self),
+      isDrained: await isDrainedByOperator(deps, self),
       makesCopies: settings.spool.shadow !== 'off',
     };
   }
@@ -76,7 +76,7 @@ export function surveyor(parts: SurveyParts, port: StatusPort, installer: Instal
     ownFacts,
     unwell: async () => unwell(await port.status({ quietly: true })),
     async refusesMail() {
-      if (await isDrainedByOperator(parts, (await cluster.view()).self)) return '';
+      if (await isDrainedByOperator(deps, (await cluster.view()).self)) return '';
       const status = await port.status();
       if (isReady(status)) return '';
       return ['it accepts no mail', ...toldAlarms(status, Date.now()).map(({ code }) => code)].join(', ');
@@ -95,7 +95,7 @@ export function surveyor(parts: SurveyParts, port: StatusPort, installer: Instal
       });
       const all = await Promise.all(surveyed);
       const replaced = foldStream(replacementDecider, await ledger.readStream(REPLACEMENT_STREAM));
-      const { operator } = await departureBy(parts);
+      const { operator } = await departureBy(deps);
       const departure = operator?.givenUp === '' ? operator : null;
       const leaving = departure?.aim === 'out' ? 'a gateway is leaving the cluster' : '';
       const busy = replaced ? `${replaced.name} is being replaced` : leaving || settling;

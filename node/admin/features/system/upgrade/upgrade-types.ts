@@ -53,7 +53,7 @@ export interface UpgradeStatus {
   readonly leftOut: readonly string[];
 }
 
-export interface UpgradePort {
+export interface UpgradeService {
   status(): Promise<UpgradeStatus>;
   /** Asks every gateway, and changes nothing. */
   plan(request: { version?: string | undefined; withoutDrain: boolean }): Promise<UpgradePlan>;

@@ -64,7 +64,7 @@ export const entriesByName = (entries: readonly DirectoryEntry[]): EntriesByName
 
 /** Those that the person is made of. People may choose the name that is shown: that of another's entry does not make it theirs. */
 export function entriesOf({ name, also }: ListEntry, byName: EntriesByName): DirectoryEntry[] {
-  const named = also.flatMap((one) => byName.get(one) ?? []);
+  const named = also.flatMap((item) => byName.get(item) ?? []);
   return named.length < 2 ? named : named.filter((entry) => addressesOf(entry).includes(entryKey(name)));
 }
 

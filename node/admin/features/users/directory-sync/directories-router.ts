@@ -2,40 +2,40 @@
 import { z } from 'zod';
 import { directorySchema } from '#domain/users/directories.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DirectoriesPort } from './directories-types.ts';
+import type { DirectoriesService } from './directories-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly directories: DirectoriesPort;
+  interface AdminServices {
+    readonly directories: DirectoriesService;
   }
 }
 
 const name = line(60).min(1);
 
-export const directoriesProcedures = router({
+export const directoriesRouter = router({
   list: read({ access: 'people', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.directories.list(),
+    ctx.services.directories.list(),
   ),
 
   set: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: directorySchema, reason }))
-    .mutation(forwardTo((ports) => ports.directories.set)),
+    .mutation(forwardTo((services) => services.directories.set)),
 
   remove: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
-    .mutation(forwardTo((ports) => ports.directories.remove)),
+    .mutation(forwardTo((services) => services.directories.remove)),
 
   /** Changes nothing here, but signs in at the servers. */
   test: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: directorySchema }))
-    .mutation(({ ctx, input }) => ctx.ports.directories.test(input)),
+    .mutation(({ ctx, input }) => ctx.services.directories.test(input)),
 
   /** As `test`. */
   preview: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name }))
-    .mutation(({ ctx, input }) => ctx.ports.directories.preview(input)),
+    .mutation(({ ctx, input }) => ctx.services.directories.preview(input)),
 
   sync: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, confirmed: z.boolean().default(false), reason }))
-    .mutation(forwardTo((ports) => ports.directories.sync)),
+    .mutation(forwardTo((services) => services.directories.sync)),
 });

@@ -4,20 +4,27 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { refusal, unavailable } from '#node/admin/server/api/service-deps.ts';
-import type { DirectoriesPort } from './directories-types.ts';
+import { refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { DirectoriesService } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';
 import { conditionAfter } from './publishing.ts';
 import type { Readings } from './readings.ts';
-import { haltRefusal, planned, type SyncParts, synchronise, tell, tellCondition } from './synchronise.ts';
+import {
+  haltRefusal,
+  planned,
+  publishCondition,
+  recordCondition,
+  type SyncDeps,
+  synchronise,
+} from './synchronise.ts';
 import { testServers } from './test-servers.ts';
 
-interface Parts extends SyncParts {
+interface Deps extends SyncDeps {
   readonly readings: Readings;
 }
 
-export function directoriesPort(parts: Parts): DirectoriesPort {
-  const { models, keys, readings, nowMs } = parts;
+export function directoriesService(deps: Deps): DirectoriesService {
+  const { models, keys, readings, nowMs } = deps;
 
   async function sealed(settings: DirectorySettings): Promise<DirectorySettings> {
     if (settings.user === null) return settings;
@@ -27,7 +34,7 @@ export function directoriesPort(parts: Parts): DirectoriesPort {
       password === ''
         ? knownPassword(settings)
         : await keys.sealToken({ purpose: 'server-password', data }).catch((error: Error) => {
-            throw unavailable(error);
+            throw toRefusal(error);
           });
     return { ...settings, user: { dn, password: token } };
   }
@@ -37,7 +44,7 @@ export function directoriesPort(parts: Parts): DirectoriesPort {
     const known = models.directories.named(name)?.settings;
     const isSame = known?.startTls === startTls && known.authority === authority;
     const isWithin = (some: readonly string[], all: readonly string[]) =>
-      some.every((one) => all.includes(one));
+      some.every((item) => all.includes(item));
     if (known?.user && isSame && isWithin(servers, known.servers) && isWithin(follow, known.follow))
       return known.user.password;
     throw new AdminRefusal(
@@ -51,7 +58,7 @@ export function directoriesPort(parts: Parts): DirectoriesPort {
     if (!known?.isStarted) return;
     // Another gateway of the cluster may have read it since this one did.
     const since = Math.max(readings.lastMs(name) ?? 0, nowMs() - known.settings.everyMinutes * MINUTE_MS);
-    await tellCondition(parts, name, { kind: 'silent', since, why: detail.slice(0, 500) }, by);
+    await recordCondition(deps, name, { kind: 'silent', since, why: detail.slice(0, 500) }, by);
   }
 
   return {
@@ -67,44 +74,48 @@ export function directoriesPort(parts: Parts): DirectoriesPort {
           ...{ isStarted, condition, isStale: isStale(directory, nowMs()) },
           ...{
             seats: seats.get(directoryKey(name)) ?? 0,
-            readAtMs: parts.past ? null : readings.lastMs(name),
+            readAtMs: deps.past ? null : readings.lastMs(name),
           },
         };
       });
     },
     async set({ settings }, by) {
-      const isByTls = settings.startTls || settings.servers.every((one) => one.startsWith('ldaps:'));
+      const isByTls = settings.startTls || settings.servers.every((item) => item.startsWith('ldaps:'));
       if (settings.publishes !== 'no' && !(settings.user && isByTls))
         throw new AdminRefusal(
           'malformed',
           'Certificates are published only with a user, and by ldaps:// or StartTLS.',
         );
-      await tell(parts, { type: 'SetDirectory', settings: await sealed(settings), at: by.atMs }, by);
+      await publishCondition(
+        deps,
+        { type: 'SetDirectory', settings: await sealed(settings), at: by.atMs },
+        by,
+      );
     },
     async remove({ name }, by) {
       if (models.directories.named(name) === null) throw refusal('no-such-directory');
-      await tell(parts, { type: 'RemoveDirectory', name, at: by.atMs }, by);
+      await publishCondition(deps, { type: 'RemoveDirectory', name, at: by.atMs }, by);
     },
-    test: async ({ settings }) => testServers(parts, await sealed(settings)),
+    test: async ({ settings }) => testServers(deps, await sealed(settings)),
     async preview({ name }) {
-      const plan = await readings.inTurn(() => planned(parts, name));
+      const plan = await readings.inTurn(() => planned(deps, name));
       if ('failure' in plan) throw silence(causeOf(plan.failure));
       return plan.preview;
     },
     sync: ({ name, confirmed }, by) =>
       readings.inTurn(async () => {
-        const end = await synchronise(parts, name, confirmed, by);
+        const end = await synchronise(deps, name, confirmed, by);
         if (end.kind === 'silent') {
           await tellSilence(name, causeOf(end.failure), by);
           throw silence(causeOf(end.failure));
         }
         if (end.kind === 'halted') {
           const { isStarted, halts: reasons } = end.preview;
-          if (isStarted) await tellCondition(parts, name, { kind: 'halted', reasons }, by);
+          if (isStarted) await recordCondition(deps, name, { kind: 'halted', reasons }, by);
           throw haltRefusal(end.preview);
         }
         readings.note(name, nowMs());
-        await tellCondition(parts, name, conditionAfter(end.preview), by);
+        await recordCondition(deps, name, conditionAfter(end.preview), by);
         return end.preview;
       }),
   };

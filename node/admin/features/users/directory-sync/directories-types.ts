@@ -112,7 +112,7 @@ export interface SyncPreview {
   readonly halts: readonly HaltReason[];
 }
 
-export interface DirectoriesPort {
+export interface DirectoriesService {
   list(): Promise<readonly DirectoryRow[]>;
   /** Password in clear; an empty one leaves that of the directory with this name, for the same servers. */
   set(request: { settings: DirectorySettings }, by: Actor): Promise<void>;

@@ -21,7 +21,7 @@ export interface DirectoryConcern {
 export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>
   condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS;
 
-export function directoryConcerns(directories: readonly Directory[], nowMs: number): DirectoryConcern[] {
+export function directoryProblems(directories: readonly Directory[], nowMs: number): DirectoryConcern[] {
   return directories.flatMap((directory): DirectoryConcern[] => {
     const { condition, isStarted } = directory;
     const { name } = directory.settings;
@@ -36,7 +36,7 @@ export function directoryConcerns(directories: readonly Directory[], nowMs: numb
         ? []
         : [{ code: 'directory-unwritten', name, why: condition.unwritten, hours: 0 }];
     const why = condition.reasons
-      .map((one) => (one.what === 'rule' ? one.name : `${one.name}: ${one.before} → ${one.after}`))
+      .map((item) => (item.what === 'rule' ? item.name : `${item.name}: ${item.before} → ${item.after}`))
       .join('; ');
     const code = endsRule(condition.reasons) ? 'directory-ends-rule' : 'directory-halted';
     return [{ code, name, why, hours: 0 }];

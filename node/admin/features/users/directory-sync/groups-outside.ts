@@ -15,7 +15,7 @@ const textsOf = ({ attributes }: DirectoryEntry, ...names: readonly string[]): s
 const valuesOf = (texts: readonly string[]): Uint8Array[] => texts.map((text) => Buffer.from(text));
 
 /** `domain`: all groups, those `below` the place included. */
-export function withGroupsOutside(
+export function withExternalGroups(
   below: readonly DirectoryEntry[],
   domain: readonly DirectoryEntry[],
   people: readonly DirectoryEntry[],
@@ -43,13 +43,13 @@ export function withGroupsOutside(
     const { dn } = group;
     const parts = new Set([group]);
     for (const part of parts)
-      for (const namesake of membersOf(part).flatMap((one) => namesakes.get(keyOf(one)) ?? []))
+      for (const namesake of membersOf(part).flatMap((item) => namesakes.get(keyOf(item)) ?? []))
         parts.add(namesake);
     if (parts.size === 1 && !namesakes.has(keyOf(dn))) return group;
-    const members = new Set([...parts].flatMap(membersOf).filter((one) => !namesakes.has(keyOf(one))));
+    const members = new Set([...parts].flatMap(membersOf).filter((item) => !namesakes.has(keyOf(item))));
     // A group above that was not read has no members by which it could be reached.
     const above = textsOf(group, 'memberof').filter(
-      (one) => !namesakes.has(keyOf(dn)) || !read.has(keyOf(one)),
+      (item) => !namesakes.has(keyOf(dn)) || !read.has(keyOf(item)),
     );
     const attributes = {
       ...group.attributes,

@@ -16,7 +16,7 @@ export function membershipOf(
     const key = entryKey(group);
     const known = above.get(key);
     if (known) return known;
-    const found = withGroupsAbove([group], (one) => groups.get(one)?.groups ?? []).map(entryKey);
+    const found = withGroupsAbove([group], (item) => groups.get(item)?.groups ?? []).map(entryKey);
     above.set(key, found);
     return found;
   };
@@ -25,10 +25,10 @@ export function membershipOf(
     // As for rules: a file may name the person by an address that is not the main one any more.
     const others = (person?.also ?? [])
       .map(entryKey)
-      .filter((one) => one.includes('@') && groups.has(one) && lists.personOf(one) === key);
+      .filter((item) => item.includes('@') && groups.has(item) && lists.personOf(item) === key);
     const own = [
       ...(person?.groups ?? []),
-      ...[key, ...others].flatMap((one) => groups.get(one)?.groups ?? []),
+      ...[key, ...others].flatMap((item) => groups.get(item)?.groups ?? []),
     ];
     return new Set(own.flatMap(aboveOf));
   };

@@ -117,17 +117,17 @@ function entriesByPerson({
   const withCertificates = new Map(entries.map((entry) => [entry.dn, entry]));
   const found = new Map<string, PersonEntries>();
   if (withCertificates.size === 0) return found;
-  const isOneOfOurs = (one: string): boolean => one.includes('@') && models.people.domainOf(one) !== null;
+  const isOneOfOurs = (item: string): boolean => item.includes('@') && models.people.domainOf(item) !== null;
   for (const [address, person] of people) {
     const inUse = entriesOf(person, accounts).filter((entry) => !isDisabled(entry, atMs));
     if (!inUse.some(({ dn }) => withCertificates.has(dn)) || ![address, ...person.also].some(isOneOfOurs))
       continue;
     const counting = withAllAddresses(inUse);
-    const shared = inUse.flatMap((one) => {
-      const entry = withCertificates.get(one.dn);
-      if (!entry || counting.includes(one)) return [];
-      const others = inUse.filter((other) => other !== one).flatMap(addressesOf);
-      return [{ name: addressesOf(one).find((its) => !others.includes(its)) ?? address, entry }];
+    const shared = inUse.flatMap((item) => {
+      const entry = withCertificates.get(item.dn);
+      if (!entry || counting.includes(item)) return [];
+      const others = inUse.filter((other) => other !== item).flatMap(addressesOf);
+      return [{ name: addressesOf(item).find((its) => !others.includes(its)) ?? address, entry }];
     });
     found.set(address, { own: counting.flatMap(({ dn }) => withCertificates.get(dn) ?? []), shared });
   }
@@ -178,14 +178,14 @@ function readable(value: Uint8Array): X509Certificate[] {
 /** The gateway holds its private key: it has published it there itself, or somebody has had that key certified again. */
 const isOurs = (models: Models, facts: CertificateFacts): boolean =>
   ownKeyFor(models, facts) !== null ||
-  models.certificates.ofKey(facts.publicKeySha256).some((one) => one.facts.keyId !== null);
+  models.certificates.ofKey(facts.publicKeySha256).some((item) => item.facts.keyId !== null);
 
 function whyNot(
   { models, lists, atMs }: CertificateSources,
   address: string,
   { facts, read }: Found,
 ): WhyPassedOver | null {
-  const isTheirs = (one: string): boolean => lists.personOf(one) === address;
+  const isTheirs = (item: string): boolean => lists.personOf(item) === address;
   if (!facts.addresses.some(isTheirs)) return 'other-address';
   if (!facts.usages.includes('encrypt')) return 'no-encryption';
   if (facts.notAfter < atMs) return 'expired';
@@ -195,7 +195,7 @@ function whyNot(
   const above = issuersAbove(models, read);
   if (above.some(({ sha256 }) => isRefused(models.certificates.get(sha256)))) return 'distrusted';
   const owners = models.certificates.addressesOfKey(facts.publicKeySha256);
-  return owners.every((one) => facts.addresses.includes(one)) ? null : 'other-address';
+  return owners.every((item) => facts.addresses.includes(item)) ? null : 'other-address';
 }
 
 const isRefused = (known: KnownCertificate | null): boolean =>

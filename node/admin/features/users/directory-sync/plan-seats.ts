@@ -54,9 +54,9 @@ export function planSeats(sources: SeatSources): SeatsPlan {
   const changes: SeatChange[] = [];
   const operators: string[] = [];
   let size = 0;
-  for (const [id, one] of wanted) {
-    const found = changeFor(sources, one, held.get(id));
-    if (found === 'operators') operators.push(one.address);
+  for (const [id, item] of wanted) {
+    const found = changeFor(sources, item, held.get(id));
+    if (found === 'operators') operators.push(item.address);
     else {
       size += 1;
       if (found) changes.push(found);
@@ -81,7 +81,7 @@ function wantedSeats({ models, people, accounts, atMs, isChosen }: SeatSources):
       .filter((entry) => !isDisabled(entry, atMs))
       .map(accountOf);
     if (known.length === 0 || !isChosen(key)) continue;
-    const address = [name, ...also].find((one) => one.includes('@') && models.people.domainOf(one));
+    const address = [name, ...also].find((item) => item.includes('@') && models.people.domainOf(item));
     if (address === undefined) {
       strangers += 1;
       continue;
@@ -94,7 +94,7 @@ function wantedSeats({ models, people, accounts, atMs, isChosen }: SeatSources):
     if (!other || (isMain && !other.isMain) || (isMain === other.isMain && holder))
       byAddress.set(addressKey(address), { address, account: holder ?? known[0]!, isMain });
   }
-  return { wanted: new Map([...byAddress.values()].map((one) => [one.account.id, one])), strangers };
+  return { wanted: new Map([...byAddress.values()].map((item) => [item.account.id, item])), strangers };
 }
 
 /** Null: all is as it should be. */

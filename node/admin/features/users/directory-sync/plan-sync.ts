@@ -93,13 +93,13 @@ export function planSync(
   });
   const halts = [
     ...vanishing(settings, people),
-    ...[...smaller, ...lost.filter(({ name }) => !smaller.some((one) => one.name === name))].map((halt) => {
+    ...[...smaller, ...lost.filter(({ name }) => !smaller.some((item) => item.name === name))].map((halt) => {
       const written = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
       return { ...halt, name: written.find((group) => entryKey(group) === halt.name) ?? halt.name };
     }),
     ...(seats ? unseated(settings, seats) : []),
     ...uncertified(settings, certificates),
-    ...[...new Set([people, groups].flatMap((one) => one?.preview.idleRules ?? []))].map(
+    ...[...new Set([people, groups].flatMap((item) => item?.preview.idleRules ?? []))].map(
       (name): HaltReason => ({ what: 'rule', name, before: 1, after: 0 }),
     ),
   ];
@@ -150,7 +150,9 @@ const isMany = (lost: number, size: number, { vanishPercentMax }: DirectorySetti
 /** People who are gone, or lose an attribute: the user of the gateway may not read it any more. */
 function vanishing(settings: DirectorySettings, { before, after, change }: PlannedImport): HaltReason[] {
   const poorer = change.changed.filter(({ name, attributes }) =>
-    Object.keys(before.get(entryKey(name))?.attributes ?? {}).some((one) => !Object.hasOwn(attributes, one)),
+    Object.keys(before.get(entryKey(name))?.attributes ?? {}).some(
+      (item) => !Object.hasOwn(attributes, item),
+    ),
   );
   const lost = change.gone.length + poorer.length;
   if (!isMany(lost, before.size, settings)) return [];
@@ -167,7 +169,7 @@ function emptier(
   before: (key: string) => ReadonlySet<string>,
   after: (key: string) => ReadonlySet<string>,
 ): HaltReason[] {
-  const asked = [...policy.allInForce()].map(({ book }) => groupsAsked(book));
+  const request = [...policy.allInForce()].map(({ book }) => groupsAsked(book));
   const seated = new Set(settings.seats?.groups.map(entryKey));
   const sizes = new Map<string, { before: number; lost: number }>();
   for (const key of people.keys()) {
@@ -181,7 +183,7 @@ function emptier(
   }
   return [...sizes].flatMap(([name, size]): HaltReason[] => {
     if (!isMany(size.lost, size.before, settings)) return [];
-    if (!seated.has(name) && !asked.some((isAsked) => isAsked(name))) return [];
+    if (!seated.has(name) && !request.some((isAsked) => isAsked(name))) return [];
     return [{ what: 'group', name, before: size.before, after: size.before - size.lost }];
   });
 }

@@ -7,13 +7,13 @@ import {
 } from '#node/admin/features/users/directory/plan-certificates.ts';
 import { publishingPreview, writePlanned } from '#node/admin/features/users/directory/write-certificates.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { SyncPreview } from './directories-types.ts';
 import { type FoundEntries, type ReadingPorts, requestTo, userOf } from './read-entries.ts';
 
-export type PublishingParts = PortParts &
+export type PublishingDeps = ServiceDeps &
   ReadingPorts & { readonly fetch: Pick<FetchPort, 'changeDirectory'> };
 
 export interface PublishingPlan extends CertificatesPlan {
@@ -40,14 +40,14 @@ export function planPublishing(
 
 /** Never rejects: people and seats are up to date, whatever becomes of this. */
 export async function publish(
-  parts: PublishingParts,
+  deps: PublishingDeps,
   plan: PublishingPlan,
   by: Actor,
 ): Promise<CertificatesPreview> {
   const { settings, server } = plan;
   try {
-    const request = requestTo(server, settings, await userOf(parts, settings));
-    return await writePlanned(parts, request, plan, { ...by, requestId: `${by.requestId}|published` });
+    const request = requestTo(server, settings, await userOf(deps, settings));
+    return await writePlanned(deps, request, plan, { ...by, requestId: `${by.requestId}|published` });
   } catch (error) {
     return publishingPreview(plan, [(error as Error).message]);
   }

@@ -10,7 +10,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { domainAbove } from '#node/platform/fetch/directory-base.ts';
 import type { DirectoryEntry, DirectoryResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { STATE_ATTRIBUTES } from './accounts.ts';
-import { withGroupsOutside } from './groups-outside.ts';
+import { withExternalGroups } from './groups-outside.ts';
 
 export interface ReadingPorts {
   readonly fetch: Pick<FetchPort, 'searchDirectory'>;
@@ -34,9 +34,9 @@ const ACCOUNT_ATTRIBUTES = ['objectGUID', 'entryUUID', ...STATE_ATTRIBUTES];
 const ALIVE_MS = 10_000; // A dead domain controller does not use up the time of the next one.
 
 /** A server's failure; the last one where none answers. */
-export type ReadEnd = ({ readonly kind: 'ok' } & FoundEntries) | FetchFailure;
+export type ReadResult = ({ readonly kind: 'ok' } & FoundEntries) | FetchFailure;
 
-export async function readEntries(ports: ReadingPorts, settings: DirectorySettings): Promise<ReadEnd> {
+export async function readEntries(ports: ReadingPorts, settings: DirectorySettings): Promise<ReadResult> {
   const user = await userOf(ports, settings);
   const failures: string[] = [];
   for (const server of settings.servers) {
@@ -49,29 +49,29 @@ export async function readEntries(ports: ReadingPorts, settings: DirectorySettin
 
 async function readFrom(
   ports: ReadingPorts,
-  asked: Omit<ServerRequest, 'what' | 'filter'>,
+  request: Omit<ServerRequest, 'what' | 'filter'>,
   { peopleFilter, groupsFilter, readsCertificates, publishes }: DirectorySettings,
-): Promise<ReadEnd> {
-  const alive = await greet(ports, asked);
+): Promise<ReadResult> {
+  const alive = await greet(ports, request);
   if (alive.kind !== 'ok') return alive;
   const people = await searchServer(
     ports.fetch,
-    { ...asked, what: 'people', filter: peopleFilter },
+    { ...request, what: 'people', filter: peopleFilter },
     ACCOUNT_ATTRIBUTES,
   );
   if (people.kind !== 'ok') return people;
   if (people.entries.length === 0) return { kind: 'failed', detail: 'it has nobody who fits' };
-  const groups = await searchGroups(ports, asked, groupsFilter, people.entries);
+  const groups = await searchGroups(ports, request, groupsFilter, people.entries);
   if (groups.kind !== 'ok') return groups;
   const certificates =
     readsCertificates || publishes !== 'no'
-      ? await searchCertificates(ports.fetch, { ...asked, filter: peopleFilter }, ACCOUNT_ATTRIBUTES)
+      ? await searchCertificates(ports.fetch, { ...request, filter: peopleFilter }, ACCOUNT_ATTRIBUTES)
       : ({ kind: 'ok', entries: [] } as const);
   if (certificates.kind !== 'ok') return certificates;
   const notAsked = [...new Set([...(people.notAsked ?? []), ...(groups.notAsked ?? [])])];
   return {
     kind: 'ok',
-    server: asked.server,
+    server: request.server,
     people: people.entries,
     groups: groups.entries,
     certificates: certificates.entries,
@@ -82,20 +82,20 @@ async function readFrom(
 /** Those of the whole domain: people are in groups outside their own place, also by way of those below it. */
 export async function searchGroups(
   { fetch }: Pick<ReadingPorts, 'fetch'>,
-  asked: Omit<ServerRequest, 'what' | 'filter'> & { readonly entriesMax?: number },
+  request: Omit<ServerRequest, 'what' | 'filter'> & { readonly entriesMax?: number },
   filter: string,
   people: readonly DirectoryEntry[],
 ): Promise<DirectoryResult> {
-  const below = await searchServer(fetch, { ...asked, what: 'groups', filter });
-  const domain = domainAbove(asked.base);
-  if (below.kind !== 'ok' || domain === asked.base) return below;
-  const all = await searchServer(fetch, { ...asked, what: 'groups', filter, base: domain });
+  const below = await searchServer(fetch, { ...request, what: 'groups', filter });
+  const domain = domainAbove(request.base);
+  if (below.kind !== 'ok' || domain === request.base) return below;
+  const all = await searchServer(fetch, { ...request, what: 'groups', filter, base: domain });
   if (isClosed(all)) return below;
   if (all.kind !== 'ok')
     return { ...all, detail: `groups of all ${domain} (a filter for groups reads fewer): ${all.detail}` };
   return {
     kind: 'ok',
-    entries: withGroupsOutside(below.entries, all.entries, people).slice(0, asked.entriesMax),
+    entries: withExternalGroups(below.entries, all.entries, people).slice(0, request.entriesMax),
     notAsked: [...(below.notAsked ?? []), ...(all.notAsked ?? [])],
   };
 }

@@ -7,18 +7,18 @@ import {
 } from '#domain/users/client-certificates.ts';
 import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
 import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
-import { type PackParts, recordInPacks } from './record-in-batches.ts';
+import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
 
 export async function recordClientCertificates(
-  parts: PackParts,
+  deps: BatchDeps,
   directory: string,
   { unknown, changes }: Pick<ClientCertificatesPlan, 'unknown' | 'changes'>,
   meta: CommandMeta,
 ): Promise<void> {
-  const { certificates, directories } = parts.models;
+  const { certificates, directories } = deps.models;
   const at = meta.atMs;
   const metaFor = (what: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|${what}` });
-  await recordInPacks(parts, unknown, metaFor('certificates'), (facts, own, first) => {
+  await recordInBatches(deps, unknown, metaFor('certificates'), (facts, own, first) => {
     const keyKnownFor = certificates.addressesOfKey(facts.publicKeySha256);
     const decision = certificateDecider.decide(
       { type: 'ImportCertificate', ...facts, origin: 'directory', keyKnownFor, at },
@@ -31,7 +31,7 @@ export async function recordClientCertificates(
   const some = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, n) =>
     changes.slice(n * HOLDERS_MAX, (n + 1) * HOLDERS_MAX),
   );
-  await recordInPacks(parts, some, metaFor('holders'), (holders, own, first) => {
+  await recordInBatches(deps, some, metaFor('holders'), (holders, own, first) => {
     const decision = clientCertificatesDecider.decide(
       { type: 'RecordClientCertificates', holders, at },
       null,

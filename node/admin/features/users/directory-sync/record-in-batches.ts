@@ -4,41 +4,41 @@
  * Each pack expects the head of the log that it was decided at, since a mail or an operator may change the same streams meanwhile.
  */
 import { BATCH_EVENTS_MAX, type Draft } from '#consensus/event-log.ts';
-import { type PortParts, seen } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { appendSurely, type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
 
 const ATTEMPTS_MAX = 100; // Of one pack: each mail that needs a new key moves the head.
 
-export type PackParts = Pick<PortParts, 'ledger' | 'feed' | 'models'>;
+export type BatchDeps = Pick<ServiceDeps, 'ledger' | 'feed' | 'models'>;
 
 /** Decides by the read models as they are then; `first`: the number of its first event in the pack. */
 type DraftsOf<T> = (change: T, meta: CommandMeta, first: number) => Draft[];
 
 /** Resolves when the read models show all of it. */
-export async function recordInPacks<T>(
-  parts: PackParts,
+export async function recordInBatches<T>(
+  deps: BatchDeps,
   changes: readonly T[],
   meta: CommandMeta,
   draftsOf: DraftsOf<T>,
 ): Promise<void> {
   for (let from = 0; from < changes.length; ) {
     const requestId = `${meta.requestId}|${from}`;
-    from += await recordPack(parts, draftsOf, changes, from, { ...meta, requestId });
+    from += await recordPack(deps, draftsOf, changes, from, { ...meta, requestId });
   }
-  await seen(parts);
+  await awaitReadModels(deps);
 }
 
 /** Gives how many changes went into it. */
 async function recordPack<T>(
-  parts: PackParts,
+  deps: BatchDeps,
   draftsOf: DraftsOf<T>,
   changes: readonly T[],
   from: number,
   meta: CommandMeta,
 ): Promise<number> {
   for (let attempt = 1; ; attempt++) {
-    await seen(parts);
-    const head = parts.models.position;
+    await awaitReadModels(deps);
+    const head = deps.models.position;
     const drafts: Draft[] = [];
     const touched = new Set<string>();
     let taken = 0;
@@ -51,7 +51,7 @@ async function recordPack<T>(
     }
     if (drafts.length === 0) return taken;
     try {
-      await appendSurely(parts.ledger, drafts, { head });
+      await appendSurely(deps.ledger, drafts, { head });
       return taken;
     } catch (error) {
       if (errorCode(error) !== 'version-conflict' || attempt >= ATTEMPTS_MAX) throw error;

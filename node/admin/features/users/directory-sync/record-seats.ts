@@ -9,19 +9,19 @@ import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { SeatChange } from './plan-seats.ts';
-import { type PackParts, recordInPacks } from './record-in-batches.ts';
+import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
 
 export const recordSeats = (
-  parts: PackParts,
+  deps: BatchDeps,
   directory: string,
   changes: readonly SeatChange[],
   meta: CommandMeta,
 ): Promise<void> =>
-  recordInPacks(
-    parts,
+  recordInBatches(
+    deps,
     inOrder(changes),
     { ...meta, requestId: `${meta.requestId}|seats` },
-    (change, own, first) => draftsOf(parts.models, directory, change, own, first),
+    (change, own, first) => draftsOf(deps.models, directory, change, own, first),
   );
 
 /** Who takes over the address of somebody else comes after that one has left it. */
@@ -40,7 +40,7 @@ function inOrder(changes: readonly SeatChange[]): SeatChange[] {
       chain.add(next);
       next = next.kind === 'retire' ? undefined : leaving.get(addressKey(next.address));
     }
-    for (const one of [...chain].reverse()) sorted.add(one);
+    for (const item of [...chain].reverse()) sorted.add(item);
   }
   return [...sorted];
 }
@@ -80,8 +80,8 @@ function draftsOf(
   const { id, name } = change.account;
   const link = { directory, id };
   const language = people.domainOf(address)?.settings.language ?? 'en';
-  const idAt = (one: string): string | null => {
-    const state = people.stateOf(addressKey(one));
+  const idAt = (item: string): string | null => {
+    const state = people.stateOf(addressKey(item));
     return state.status === 'enrolled' && state.link?.directory === directory ? state.link.id : null;
   };
   // Whoever comes from another address is not the person who had this one: the keys are not taken over.

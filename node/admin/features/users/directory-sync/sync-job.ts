@@ -9,11 +9,11 @@ import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { conditionAfter } from './publishing.ts';
 import type { Readings } from './readings.ts';
-import { type SyncEnd, type SyncParts, synchronise, tellCondition } from './synchronise.ts';
+import { recordCondition, type SyncDeps, type SyncResult, synchronise } from './synchronise.ts';
 
-const FAILURES_TOLD_FROM = 2; // A domain controller that starts again is no news.
+const FAILURES_BEFORE_REPORT = 2; // A domain controller that starts again is no news.
 
-export interface KeepingParts extends SyncParts {
+export interface SyncJobDeps extends SyncDeps {
   readonly readings: Readings;
   /** Whether this gateway does it, of all that could. */
   readonly leads: () => Promise<boolean>;
@@ -28,23 +28,23 @@ interface Turn {
 }
 
 /** Reads those that are due. */
-export function directoriesLook(parts: KeepingParts): () => Promise<void> {
-  const { models, ledger, readings, nowMs, log } = parts;
+export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
+  const { models, ledger, readings, nowMs, log } = deps;
   const turns = new Map<string, Turn>();
 
   async function read({ settings }: Directory, before: Turn): Promise<Turn> {
     const { name, everyMinutes } = settings;
     const by: Actor = {
-      actor: `node/${parts.settings.node}`,
+      actor: `node/${deps.settings.node}`,
       reason: `directory ${name}`,
       requestId: randomUUID(),
       atMs: nowMs(),
     };
-    const tell = (condition: DirectoryCondition): Promise<void> => tellCondition(parts, name, condition, by);
+    const tell = (condition: DirectoryCondition): Promise<void> => recordCondition(deps, name, condition, by);
     // Whatever it is that keeps it from being read, people and lists are getting old.
     const end = await readings
-      .inTurn(() => synchronise(parts, name, false, by))
-      .catch((error: Error): SyncEnd => {
+      .inTurn(() => synchronise(deps, name, false, by))
+      .catch((error: Error): SyncResult => {
         return { kind: 'silent', failure: { kind: 'failed', detail: error.message } };
       });
     const everyMs = everyMinutes * MINUTE_MS;
@@ -52,7 +52,7 @@ export function directoriesLook(parts: KeepingParts): () => Promise<void> {
       const failures = before.failures + 1;
       const why = causeOf(end.failure).slice(0, 500);
       log.warn({ directory: name, why }, 'directory does not answer');
-      if (failures >= FAILURES_TOLD_FROM) await tell({ kind: 'silent', since: before.answeredMs, why });
+      if (failures >= FAILURES_BEFORE_REPORT) await tell({ kind: 'silent', since: before.answeredMs, why });
       const pauseMs = Math.min(everyMs, MINUTE_MS * 2 ** (failures - 1));
       return { ...before, failures, dueMs: nowMs() + pauseMs };
     }
@@ -65,7 +65,7 @@ export function directoriesLook(parts: KeepingParts): () => Promise<void> {
 
   return async () => {
     const started = models.directories.all().filter(({ isStarted }) => isStarted);
-    if (started.length === 0 || !(await parts.leads()) || !(await ledger.status()).writable) return;
+    if (started.length === 0 || !(await deps.leads()) || !(await ledger.status()).writable) return;
     for (const directory of started) {
       const { settings } = directory;
       const { name } = settings;

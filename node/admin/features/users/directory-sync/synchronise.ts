@@ -17,76 +17,76 @@ import { peopleListDecider, peopleListStream } from '#domain/users/people-list.t
 import type { PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
+  awaitReadModels,
   metaOf,
-  type PortParts,
   perform,
   refusal,
-  seen,
-  unavailable,
+  type ServiceDeps,
+  toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { appendSurely, draftOf } from '#node/storage/ledger/execute.ts';
 import type { SyncPreview } from './directories-types.ts';
 import { planSync, type SyncPlan } from './plan-sync.ts';
-import { type PublishingParts, publish } from './publishing.ts';
+import { type PublishingDeps, publish } from './publishing.ts';
 import { readEntries } from './read-entries.ts';
 import { recordClientCertificates } from './record-client-certificates.ts';
 import { recordSeats } from './record-seats.ts';
 
-export type SyncParts = PublishingParts & { readonly nowMs: () => number };
+export type SyncDeps = PublishingDeps & { readonly nowMs: () => number };
 
-export type SyncEnd =
+export type SyncResult =
   | { readonly kind: 'done' | 'halted'; readonly preview: SyncPreview }
   | { readonly kind: 'silent'; readonly failure: FetchFailure };
 
 export async function planned(
-  parts: SyncParts,
+  deps: SyncDeps,
   name: string,
 ): Promise<SyncPlan | { readonly failure: FetchFailure }> {
-  const { directories } = parts.models;
+  const { directories } = deps.models;
   const directory = directories.named(name);
   if (directory === null) throw refusal('no-such-directory');
-  const found = await readEntries(parts, directory.settings).catch((error: Error) => {
-    throw unavailable(error);
+  const found = await readEntries(deps, directory.settings).catch((error: Error) => {
+    throw toRefusal(error);
   });
   if (found.kind !== 'ok') return { failure: found };
-  await seen(parts);
-  return planSync(parts.models, directories.named(name) ?? directory, found, parts.nowMs());
+  await awaitReadModels(deps);
+  return planSync(deps.models, directories.named(name) ?? directory, found, deps.nowMs());
 }
 
 /** `confirmed`: an operator has seen the difference. */
 export async function synchronise(
-  parts: SyncParts,
+  deps: SyncDeps,
   name: string,
   confirmed: boolean,
   by: Actor,
-): Promise<SyncEnd> {
-  const plan = await planned(parts, name);
+): Promise<SyncResult> {
+  const plan = await planned(deps, name);
   if ('failure' in plan) return { kind: 'silent', failure: plan.failure };
   const { preview, people, groups, seats, certificates, publishing } = plan;
   if (!confirmed && !(preview.isStarted && preview.halts.length === 0)) return { kind: 'halted', preview };
-  if (!preview.isStarted) await tell(parts, { type: 'StartDirectory', name, at: by.atMs }, by);
+  if (!preview.isStarted) await publishCondition(deps, { type: 'StartDirectory', name, at: by.atMs }, by);
   const directory = directoryKey(name);
   const listed = new Set(
-    certificates.changes.map(({ address }) => address).filter((one) => people.before.has(one)),
+    certificates.changes.map(({ address }) => address).filter((item) => people.before.has(item)),
   );
   const failed = (error: Error): never => {
-    throw unavailable(error);
+    throw toRefusal(error);
   };
   const recordHolders = (areListed: boolean): Promise<void> => {
     const changes = certificates.changes.filter(({ address }) => listed.has(address) === areListed);
     const meta = { ...metaOf(by), requestId: `${by.requestId}|${areListed ? 'listed' : 'new'}` };
     const unknown = areListed ? [] : certificates.unknown;
-    return recordClientCertificates(parts, directory, { unknown, changes }, meta).catch(failed);
+    return recordClientCertificates(deps, directory, { unknown, changes }, meta).catch(failed);
   };
   // Certificates are at a new main address before the list leads there: no mail finds the person without them.
   await recordHolders(false);
-  for (const list of groups ? [people, groups] : [people]) await importList(parts, directory, list, by);
+  for (const list of groups ? [people, groups] : [people]) await importList(deps, directory, list, by);
   await recordHolders(true);
-  if (seats) await recordSeats(parts, directory, seats.changes, metaOf(by)).catch(failed);
+  if (seats) await recordSeats(deps, directory, seats.changes, metaOf(by)).catch(failed);
   return {
     kind: 'done',
-    preview: { ...preview, published: publishing && (await publish(parts, publishing, by)) },
+    preview: { ...preview, published: publishing && (await publish(deps, publishing, by)) },
   };
 }
 
@@ -97,7 +97,7 @@ const PART_ENTRIES = 10_000; // The log takes 7.5 MB at once: 750 octets for eac
  * the read models have is of the version that the log has to have.
  */
 async function importList(
-  parts: PortParts,
+  deps: ServiceDeps,
   directory: string,
   planned: PlannedImport,
   by: Actor,
@@ -106,7 +106,7 @@ async function importList(
   const { list, kind, size } = preview;
   const stream = peopleListStream(list);
   const all = [...change.added, ...change.changed];
-  let state = parts.models.directory.list(list)?.state ?? peopleListDecider.zero;
+  let state = deps.models.directory.list(list)?.state ?? peopleListDecider.zero;
   let { version } = planned;
   for (let from = 0; from < all.length || (from === 0 && change.gone.length > 0); from += PART_ENTRIES) {
     const isLast = from + PART_ENTRIES >= all.length;
@@ -119,30 +119,34 @@ async function importList(
     if (decision.kind === 'refused') throw refusal(decision.refusal);
     const meta = { ...metaOf(by), requestId: `${by.requestId}|${kind}|${from}` };
     const drafts = decision.events.map((event, n) => draftOf(peopleListDecider, stream, event, meta, n));
-    await appendSurely(parts.ledger, drafts, { stream, version }).catch((error: Error) => {
-      throw unavailable(error);
+    await appendSurely(deps.ledger, drafts, { stream, version }).catch((error: Error) => {
+      throw toRefusal(error);
     });
     state = decision.events.reduce(peopleListDecider.evolve, state);
     version = state.version;
   }
-  await seen(parts);
+  await awaitReadModels(deps);
 }
 
-export async function tellCondition(
-  parts: PortParts,
+export async function recordCondition(
+  deps: ServiceDeps,
   name: string,
   condition: DirectoryCondition,
   by: Actor,
 ): Promise<void> {
-  const known = parts.models.directories.named(name)?.condition;
+  const known = deps.models.directories.named(name)?.condition;
   if (known && isSameCondition(known, condition)) return;
-  await tell(parts, { type: 'TellDirectoryCondition', name, condition, at: by.atMs }, by);
+  await publishCondition(deps, { type: 'TellDirectoryCondition', name, condition, at: by.atMs }, by);
 }
 
 /** Each command of one request has ids of its own. */
-export async function tell(parts: PortParts, command: DirectoriesCommand, by: Actor): Promise<void> {
+export async function publishCondition(
+  deps: ServiceDeps,
+  command: DirectoriesCommand,
+  by: Actor,
+): Promise<void> {
   const own = { ...by, requestId: `${by.requestId}|${command.type}` };
-  await perform(parts, directoriesDecider, DIRECTORIES_STREAM, command, own);
+  await perform(deps, directoriesDecider, DIRECTORIES_STREAM, command, own);
 }
 
 export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {

@@ -58,15 +58,15 @@ type Reached = ServerTest & Pick<DirectoryTest, 'people' | 'groups' | 'notAsked'
 async function testServer(
   ports: TestPorts,
   { peopleFilter, groupsFilter }: DirectorySettings,
-  asked: ReturnType<typeof requestTo>,
+  request: ReturnType<typeof requestTo>,
 ): Promise<Reached> {
-  const { server } = asked;
+  const { server } = request;
   const bad = (finding: ServerFinding, detail: string): Reached => {
     return { server, finding, detail, people: [], groups: [], notAsked: [] };
   };
-  const alive = await greet(ports, asked);
+  const alive = await greet(ports, request);
   if (alive.kind !== 'ok') return bad(findingOf(alive), alive.detail);
-  const some = { ...asked, entriesMax: SHOWN };
+  const some = { ...request, entriesMax: SHOWN };
   const people = await searchServer(
     ports.fetch,
     { ...some, what: 'people', filter: peopleFilter },

@@ -1,7 +1,7 @@
 /** What the columns of a list are, by their titles in English, German and Dutch, and as Active Directory and Exchange name them. */
 import { usualAttribute } from '#domain/users/attribute-names.ts';
 
-export type ColumnJob =
+export type ColumnRole =
   | 'address'
   /** Another address of the same person, or several. */
   | 'other-address'
@@ -17,7 +17,7 @@ export type ColumnJob =
   | 'attribute'
   | 'other';
 
-const JOBS: readonly (readonly [ColumnJob, RegExp])[] = [
+const JOBS: readonly (readonly [ColumnRole, RegExp])[] = [
   ['address', /^(?:primary|windows|work|business|geschäftliche)?(?:e?mail|smtp)(?:address|adresse|adres)?$/],
   ['other-address', /^(?:proxyaddresses|emailaddresses|aliases|aliasadressen)$/],
   ['login', /^(?:userprincipalname|upn|benutzerprinzipalname)$/],
@@ -40,7 +40,7 @@ const JOBS: readonly (readonly [ColumnJob, RegExp])[] = [
 ];
 
 /** `member;range=0-1499` is how Active Directory gives a part of a long list. */
-export const plainTitle = (title: string): string =>
+export const normaliseHeader = (title: string): string =>
   title
     .normalize('NFC')
     .toLowerCase()
@@ -48,11 +48,12 @@ export const plainTitle = (title: string): string =>
     .replace(/[\s._-]+/g, '');
 
 /** Of the column that has the distinguished name. */
-export const isPlaceTitle = (title: string): boolean => /^(?:dn|distinguishedname)$/.test(plainTitle(title));
+export const isPlaceTitle = (title: string): boolean =>
+  /^(?:dn|distinguishedname)$/.test(normaliseHeader(title));
 
 /** `wanted`: columns that an operator takes besides the usual ones, by `plainTitle`. */
-export function jobOf(title: string, wanted: ReadonlySet<string>): ColumnJob {
-  const plain = plainTitle(title);
+export function jobOf(title: string, wanted: ReadonlySet<string>): ColumnRole {
+  const plain = normaliseHeader(title);
   if (plain === 'uid') return wanted.has(plain) ? 'attribute' : 'known-as';
   const job = JOBS.find(([, titles]) => titles.test(plain))?.[0];
   if (job) return job;

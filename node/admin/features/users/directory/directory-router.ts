@@ -3,12 +3,12 @@ import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { followedServersSchema } from '#domain/users/directories.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DirectoryPort } from './directory-types.ts';
+import type { DirectoryService } from './directory-types.ts';
 import { ENCODINGS } from './file-text.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly directory: DirectoryPort;
+  interface AdminServices {
+    readonly directory: DirectoryService;
   }
 }
 
@@ -45,7 +45,7 @@ const requestOf = ({ base64, ...rest }: z.infer<typeof file>) => ({
   bytes: Buffer.from(base64, 'base64'),
 });
 
-export const directoryProcedures = router({
+export const directoryRouter = router({
   lists: read({
     access: 'people',
     roles: ['user-operator', 'policy-operator'],
@@ -53,7 +53,7 @@ export const directoryProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.directory.lists()),
+  }).query(({ ctx }) => ctx.services.directory.lists()),
 
   /** What can be asked about, for who writes rules. */
   names: read({
@@ -64,7 +64,7 @@ export const directoryProcedures = router({
     past: true,
     discloses: 'nothing',
   }).query(async ({ ctx }) => {
-    const { groups, attributes } = await ctx.ports.directory.names();
+    const { groups, attributes } = await ctx.services.directory.names();
     return {
       groups,
       attributes: Object.entries(attributes).map(([name, values]) => {
@@ -82,7 +82,7 @@ export const directoryProcedures = router({
     discloses: 'nothing',
   })
     .input(z.strictObject({ address: line(320) }))
-    .query(({ ctx, input }) => ctx.ports.directory.about(input)),
+    .query(({ ctx, input }) => ctx.services.directory.about(input)),
 
   person: read({
     access: 'people',
@@ -93,7 +93,7 @@ export const directoryProcedures = router({
     discloses: 'nothing',
   })
     .input(z.strictObject({ address: line(320) }))
-    .query(({ ctx, input }) => ctx.ports.directory.person(input)),
+    .query(({ ctx, input }) => ctx.services.directory.person(input)),
 
   /** Changes nothing here; a sign-in at the directory is not kept. Packed by gzip, as `preview` and `import` take it. */
   read: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
@@ -105,29 +105,29 @@ export const directoryProcedures = router({
       }),
     )
     .mutation(async ({ ctx, input }) => {
-      const { file, notAsked } = await ctx.ports.directory.read(input);
+      const { file, notAsked } = await ctx.services.directory.read(input);
       return { base64: gzipSync(file).toString('base64'), notAsked };
     }),
 
   /** Changes nothing. */
   preview: read({ access: 'people', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(file)
-    .mutation(({ ctx, input }) => ctx.ports.directory.preview(requestOf(input))),
+    .mutation(({ ctx, input }) => ctx.services.directory.preview(requestOf(input))),
 
   import: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(file.extend({ confirmed: z.boolean().default(false), reason }))
     .mutation(({ ctx, input: { reason: why, confirmed, ...given } }) =>
-      ctx.ports.directory.import({ ...requestOf(given), confirmed }, actorOf(ctx, why)),
+      ctx.services.directory.import({ ...requestOf(given), confirmed }, actorOf(ctx, why)),
     ),
 
   remove: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ list: listName.min(1), reason }))
-    .mutation(forwardTo((ports) => ports.directory.remove)),
+    .mutation(forwardTo((services) => services.directory.remove)),
 
   /** Changes nothing. */
   certificates: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(certificatesOf)
-    .mutation(({ ctx, input }) => ctx.ports.directory.certificates(input)),
+    .mutation(({ ctx, input }) => ctx.services.directory.certificates(input)),
 
   writeCertificates: change({
     access: 'people',
@@ -135,7 +135,7 @@ export const directoryProcedures = router({
     discloses: { recordedAs: 'DirectoryCertificatesWritten' },
   })
     .input(certificatesOf.extend({ reason }))
-    .mutation(forwardTo((ports) => ports.directory.writeCertificates)),
+    .mutation(forwardTo((services) => services.directory.writeCertificates)),
 
   seats: read({
     access: 'people',
@@ -143,9 +143,9 @@ export const directoryProcedures = router({
     scope: 'gateway',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.directory.seats()),
+  }).query(({ ctx }) => ctx.services.directory.seats()),
 
   limitSeats: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ limit: z.number().int().min(1).nullable(), reason }))
-    .mutation(forwardTo((ports) => ports.directory.limitSeats)),
+    .mutation(forwardTo((services) => services.directory.limitSeats)),
 });

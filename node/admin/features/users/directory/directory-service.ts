@@ -3,13 +3,13 @@ import { peopleListDecider, peopleListStream } from '#domain/users/people-list.t
 import { SEATS_STREAM, seatsDecider } from '#domain/users/seats.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { AskedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { DirectoryPort } from './directory-types.ts';
+import type { DirectoryService } from './directory-types.ts';
 import { planImport } from './plan-import.ts';
 import { readServer } from './read-server.ts';
-import { personView } from './user-view.ts';
+import { userView } from './user-view.ts';
 import { previewCertificates, writeCertificates } from './write-certificates.ts';
 
 const endsRules = (rules: readonly string[]): AdminRefusal =>
@@ -18,17 +18,17 @@ const endsRules = (rules: readonly string[]): AdminRefusal =>
     `Nobody would meet these rules any more. Look at the preview, and confirm it. ${rules.join('; ')}`,
   );
 
-export function directoryPort(
-  parts: PortParts & {
+export function directoryService(
+  deps: ServiceDeps & {
     readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'>;
     readonly people: AskedPeople;
   },
-): DirectoryPort {
-  const { directory, people, reach } = parts.models;
+): DirectoryService {
+  const { directory, people, reach } = deps.models;
   // What a directory answered when it was asked is not in the log: the past has the imported lists only.
-  const asked: AskedPeople = parts.past
+  const query: AskedPeople = deps.past
     ? { ask: async () => {}, saidOf: () => [], about: (address) => directory.about(reach.namesOf(address)) }
-    : parts.people;
+    : deps.people;
   return {
     async lists() {
       const lists = directory.lists().map(({ name, state, entries, atMs, by }) => {
@@ -37,21 +37,21 @@ export function directoryPort(
       return { lists, circles: directory.circles() };
     },
     names: async () => directory.names(),
-    about: async ({ address }) => asked.about(addressOf(address)),
+    about: async ({ address }) => query.about(addressOf(address)),
     async person({ address: written }) {
       const address = addressOf(written);
-      await asked.ask([address]);
+      await query.ask([address]);
       const names = reach.namesOf(address);
-      return personView(parts.models, names, asked.about(address), asked.saidOf(address));
+      return userView(deps.models, names, query.about(address), query.saidOf(address));
     },
     read(request) {
       // As for a file: an attribute that somebody has is wanted again.
       const columns = [...request.columns, ...Object.keys(directory.names().attributes)];
-      return readServer(parts.fetch, { ...request, columns }, directory);
+      return readServer(deps.fetch, { ...request, columns }, directory);
     },
-    preview: async (request) => planImport(parts.models, request).preview,
+    preview: async (request) => planImport(deps.models, request).preview,
     async import(request, by) {
-      const { change, version, preview } = planImport(parts.models, request);
+      const { change, version, preview } = planImport(deps.models, request);
       if (preview.idleRules.length > 0 && !request.confirmed) throw endsRules(preview.idleRules);
       const { list, kind, size } = preview;
       const command = {
@@ -63,19 +63,19 @@ export function directoryPort(
         confirmed: request.confirmed,
         at: by.atMs,
       };
-      await perform(parts, peopleListDecider, peopleListStream(list), command, by);
+      await perform(deps, peopleListDecider, peopleListStream(list), command, by);
       return preview;
     },
     async remove({ list }, by) {
       const command = { type: 'RemovePeopleList' as const, at: by.atMs };
-      await perform(parts, peopleListDecider, peopleListStream(list), command, by);
+      await perform(deps, peopleListDecider, peopleListStream(list), command, by);
     },
-    certificates: (request) => previewCertificates(parts, request, Date.now()),
-    writeCertificates: (request, by) => writeCertificates(parts, request, by),
+    certificates: (request) => previewCertificates(deps, request, Date.now()),
+    writeCertificates: (request, by) => writeCertificates(deps, request, by),
     seats: async () => people.seats(),
     async limitSeats({ limit }, by) {
       const command = { type: 'ChooseSeatLimit' as const, limit, at: by.atMs };
-      await perform(parts, seatsDecider, SEATS_STREAM, command, by);
+      await perform(deps, seatsDecider, SEATS_STREAM, command, by);
     },
   };
 }

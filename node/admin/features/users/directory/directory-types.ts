@@ -84,7 +84,7 @@ export interface CertificatesPreview {
   readonly refused: Some<string>;
 }
 
-export interface DirectoryPort {
+export interface DirectoryService {
   lists(): Promise<{
     readonly lists: readonly ImportedListRow[];
     readonly circles: readonly (readonly string[])[];

@@ -10,7 +10,13 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import { foreignId, securityId } from '#node/platform/fetch/security-id.ts';
-import { groupCalledLike, type KnownNames, type OwnGroups, whoHasAccount, whoIsAt } from './known-names.ts';
+import {
+  findByAccount,
+  findByAddress,
+  findGroupByName,
+  type KnownNames,
+  type OwnGroups,
+} from './known-names.ts';
 
 type What = 'people' | 'groups';
 
@@ -160,13 +166,13 @@ function withKnownMembers(entries: readonly DirectoryEntry[], known: KnownNames)
   };
   const isKnown = (value: Uint8Array): boolean => {
     const name = textOf(value);
-    return (foreignId(name) ?? whoIsAt(name, own, known) ?? groupCalledLike(name, own, known)) !== null;
+    return (foreignId(name) ?? findByAddress(name, own, known) ?? findGroupByName(name, own, known)) !== null;
   };
   return entries.map(({ dn, attributes }) => {
     const members = MEMBERS.map((name) => [name, (attributes[name] ?? []).filter(isKnown)] as const);
     const memberuid = (attributes.memberuid ?? [])
       .map((uid) => accountKey(textOf(uid)))
-      .flatMap((key) => (whoHasAccount(key, known) ? [Buffer.from(key)] : []));
+      .flatMap((key) => (findByAccount(key, known) ? [Buffer.from(key)] : []));
     return { dn, attributes: { ...attributes, ...Object.fromEntries(members), memberuid } };
   });
 }

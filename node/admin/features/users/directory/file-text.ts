@@ -23,18 +23,18 @@ interface FileText {
 }
 
 export function fileText(given: Uint8Array, chosen: Encoding | null): FileText {
-  const octets = unpacked(given);
-  if (chosen) return { text: new TextDecoder(chosen).decode(octets), encoding: chosen, isAssumed: false };
-  const read = decodeText(octets);
+  const bytes = unpacked(given);
+  if (chosen) return { text: new TextDecoder(chosen).decode(bytes), encoding: chosen, isAssumed: false };
+  const read = decodeText(bytes);
   if (read.kind === 'text') return { text: read.text, encoding: read.encoding, isAssumed: false };
-  if (octets.includes(0) || isPartlyUtf8(octets))
+  if (bytes.includes(0) || isPartlyUtf8(bytes))
     throw new AdminRefusal('malformed', `line ${read.line}: ${read.reason}`);
-  return { text: new TextDecoder(ENCODINGS[0]).decode(octets), encoding: ENCODINGS[0], isAssumed: true };
+  return { text: new TextDecoder(ENCODINGS[0]).decode(bytes), encoding: ENCODINGS[0], isAssumed: true };
 }
 
 /** Two files of different encodings, joined: each reading of it would spoil some names. */
-const isPartlyUtf8 = (octets: Uint8Array): boolean =>
-  /[\u0080-\ufffc\u{10000}-\u{10ffff}]/u.test(new TextDecoder('utf-8').decode(octets));
+const isPartlyUtf8 = (bytes: Uint8Array): boolean =>
+  /[\u0080-\ufffc\u{10000}-\u{10ffff}]/u.test(new TextDecoder('utf-8').decode(bytes));
 
 /** The page and the command line pack what they send: a list of people becomes twenty times smaller. */
 function unpacked(given: Uint8Array): Uint8Array {

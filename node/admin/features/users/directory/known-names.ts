@@ -22,7 +22,7 @@ export interface OwnGroups {
   readonly placed: ReadonlySet<string>;
 }
 
-export interface Meant {
+export interface Resolved {
   /** Addresses of people, names of groups. */
   readonly members: readonly string[];
   /** What an operator has to know of it. */
@@ -31,7 +31,7 @@ export interface Meant {
 
 export const UNKNOWN_MEMBER = 'nobody is known as';
 
-export const unknownMember = (name: string): Meant => ({
+export const unknownMember = (name: string): Resolved => ({
   members: [],
   problem: `${UNKNOWN_MEMBER} ${name}; import the list of people first`,
 });
@@ -40,13 +40,13 @@ const some = (people: readonly string[]): string =>
   people.slice(0, 3).join(', ') + (people.length > 3 ? ', …' : '');
 
 /** Of names that only the directory gives: to the server, whoever has one is a member. Null: nobody has it. */
-function allOf(name: string, people: readonly string[]): Meant | null {
+function allOf(name: string, people: readonly string[]): Resolved | null {
   if (people.length < 2) return people.length === 0 ? null : { members: people };
   return { members: people, problem: `several people are ${name} (${some(people)}); all of them count` };
 }
 
 /** Of names that anybody may have. */
-function oneOf(name: string, people: readonly string[]): Meant | null {
+function oneOf(name: string, people: readonly string[]): Resolved | null {
   if (people.length < 2) return allOf(name, people);
   return {
     members: [],
@@ -55,13 +55,13 @@ function oneOf(name: string, people: readonly string[]): Meant | null {
 }
 
 /** `key`: an `accountKey`. It never is a group (RFC 2307). Accounts of Windows are kept by their bare name. */
-export function whoHasAccount(key: string, known: KnownNames): Meant | null {
+export function findByAccount(key: string, known: KnownNames): Resolved | null {
   const bare = key.slice('uid='.length);
   return allOf(key, known.peopleNamed(key)) ?? oneOf(bare, known.peopleNamed(bare));
 }
 
 /** The group or person with this very name, in whatever spelling. */
-export function whoIsAt(name: string, own: OwnGroups, known: KnownNames): Meant | null {
+export function findByAddress(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
   const key = distinguishedKey(name);
   const group = own.byPlace.get(key);
   if (group !== undefined) return { members: [group] };
@@ -73,7 +73,7 @@ export function whoIsAt(name: string, own: OwnGroups, known: KnownNames): Meant 
  * For a distinguished name that nobody has. Lists keep groups by their short names: it may be a group that is not read here, or the
  * account of a program that is called like one.
  */
-export function groupCalledLike(name: string, own: OwnGroups, known: KnownNames): Meant | null {
+export function findGroupByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
   const common = commonName(name);
   if (!isDistinguished(name)) return null;
   if (own.placed.has(entryKey(common)))
@@ -84,8 +84,8 @@ export function groupCalledLike(name: string, own: OwnGroups, known: KnownNames)
 }
 
 /** A bare name: a group goes before an account, and that before a name that somebody may have chosen. */
-export function whoIsCalled(name: string, own: OwnGroups, known: KnownNames): Meant | null {
-  const person = whoHasAccount(accountKey(name), known) ?? oneOf(name, known.peopleNamed(shownKey(name)));
+export function findByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
+  const person = findByAccount(accountKey(name), known) ?? oneOf(name, known.peopleNamed(shownKey(name)));
   const group = own.byName.get(entryKey(name)) ?? (known.isGroup(name) ? name : null);
   if (group === null) return person;
   return {

@@ -73,5 +73,5 @@ function wholeLines(text: string): { line: number; text: string }[] {
     if (line.startsWith(' ') && last) last.text += line.slice(1);
     else found.push({ line: index + 1, text: line });
   }
-  return found.filter((one) => !one.text.startsWith('#'));
+  return found.filter((item) => !item.text.startsWith('#'));
 }

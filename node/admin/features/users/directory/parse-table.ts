@@ -3,7 +3,7 @@
 import { isTypeName } from '#domain/users/cell-values.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
-import { type ColumnJob, jobOf, plainTitle } from './column-headers.ts';
+import { type ColumnRole, jobOf, normaliseHeader } from './column-headers.ts';
 
 export interface LineProblem {
   /** Counts from 1. */
@@ -13,17 +13,17 @@ export interface LineProblem {
 
 interface Column {
   readonly title: string;
-  readonly job: ColumnJob;
+  readonly job: ColumnRole;
   readonly place: number;
 }
 
 export interface Row {
   readonly line: number;
   /** The cells of these columns that are not empty. */
-  cells(...jobs: readonly ColumnJob[]): readonly { readonly title: string; readonly text: string }[];
+  cells(...jobs: readonly ColumnRole[]): readonly { readonly title: string; readonly text: string }[];
 }
 
-export interface ListedTable {
+export interface ParsedTable {
   readonly columns: readonly Column[];
   readonly rows: readonly Row[];
   readonly problems: readonly LineProblem[];
@@ -32,10 +32,10 @@ export interface ListedTable {
 const TITLES_WITHIN = 30; // Lines above the titles: the name of the list, its date.
 
 /** `wanted`: titles of columns that are taken besides the usual ones. */
-export function listedTable(given: readonly TableRow[], wanted: readonly string[]): ListedTable {
+export function parseTable(given: readonly TableRow[], wanted: readonly string[]): ParsedTable {
   // Windows PowerShell writes the type of its objects first.
   const rows = given.filter(({ cells }) => !cells[0]?.startsWith('#TYPE '));
-  const also = new Set(wanted.map(plainTitle));
+  const also = new Set(wanted.map(normaliseHeader));
   const columnsOf = (cells: readonly string[]): Column[] =>
     cells.map((title, place) => ({ title: title.trim(), job: jobOf(title, also), place }));
   const at = rows.slice(0, TITLES_WITHIN).findIndex(({ cells }) => isTitles(columnsOf(cells)));
@@ -66,7 +66,7 @@ export function listedTable(given: readonly TableRow[], wanted: readonly string[
 const isTitles = (columns: readonly Column[]): boolean =>
   columns.some(({ job }) => ['address', 'other-address', 'login', 'members'].includes(job));
 
-const cellsOf = (columns: readonly Column[], cells: readonly string[], jobs: readonly ColumnJob[]) =>
+const cellsOf = (columns: readonly Column[], cells: readonly string[], jobs: readonly ColumnRole[]) =>
   columns.flatMap(({ title, place, job }) => {
     const text = cells[place]?.trim() ?? '';
     return text !== '' && jobs.includes(job) ? [{ title, text }] : [];

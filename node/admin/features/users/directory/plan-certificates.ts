@@ -81,8 +81,8 @@ function planEntry(
   if (added.length + removed.length + newFiles.length + oldFiles.length === 0) return null;
   // Active Directory has it as octets; others as certificates, which travel as `;binary` only (RFC 4523 §2.1).
   const attribute = attributes.objectsid ? 'userCertificate' : 'userCertificate;binary';
-  const asFile = (one: KnownCertificate): Uint8Array => {
-    const { certificate, chain } = ownCertificate(models, one, '');
+  const asFile = (item: KnownCertificate): Uint8Array => {
+    const { certificate, chain } = ownCertificate(models, item, '');
     return certificatesOnly([certificate, ...chain]);
   };
   const values = [

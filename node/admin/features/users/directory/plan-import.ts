@@ -98,7 +98,7 @@ function previewOf(
   before: ReadonlyMap<string, ListEntry>,
   { added, changed: other, gone, losing }: ListChange,
   after: ReadonlyMap<string, ListEntry>,
-  told: Pick<ImportPreview, 'idleRules' | 'circles'>,
+  warnings: Pick<ImportPreview, 'idleRules' | 'circles'>,
 ): ImportPreview {
   return {
     list,
@@ -114,14 +114,14 @@ function previewOf(
     },
     gone: some(gone),
     losing: some(losing),
-    mustConfirm: takesMany(losing.length, before.size) || told.idleRules.length > 0,
+    mustConfirm: takesMany(losing.length, before.size) || warnings.idleRules.length > 0,
     attributes: read.attributes,
     leftOut: read.leftOut,
     encoding: read.encoding,
     sample: read.isEncodingAssumed ? sampleOf(read.entries) : null,
     problems: some(read.problems),
     withoutAddress: read.withoutAddress,
-    ...told,
+    ...warnings,
   };
 }
 

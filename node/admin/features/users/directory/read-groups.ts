@@ -10,19 +10,19 @@ import {
   oneLine,
 } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { isPlaceTitle, plainTitle } from './column-headers.ts';
+import { isPlaceTitle, normaliseHeader } from './column-headers.ts';
 import { groupNames } from './group-names.ts';
 import {
-  groupCalledLike,
+  findByAccount,
+  findByAddress,
+  findByName,
+  findGroupByName,
   type KnownNames,
-  type Meant,
   type OwnGroups,
+  type Resolved,
   unknownMember,
-  whoHasAccount,
-  whoIsAt,
-  whoIsCalled,
 } from './known-names.ts';
-import type { LineProblem, ListedTable, Row } from './parse-table.ts';
+import type { LineProblem, ParsedTable, Row } from './parse-table.ts';
 import type { ReadEntries } from './read-users.ts';
 
 /** Of the columns that may name a group, the best first: people know `Board`, not `CN=Board,OU=Groups`. */
@@ -35,7 +35,7 @@ interface GroupRow {
   readonly addresses: readonly string[];
 }
 
-export function readGroups({ rows, columns }: ListedTable, known: KnownNames): ReadEntries {
+export function readGroups({ rows, columns }: ParsedTable, known: KnownNames): ReadEntries {
   const hasMembers = columns.some(({ job }) => job === 'members');
   const problems: LineProblem[] = [];
   const above = groupNames();
@@ -57,7 +57,7 @@ export function readGroups({ rows, columns }: ListedTable, known: KnownNames): R
       problems.push({ line: row.line, message: 'names no group' });
       continue;
     }
-    for (const address of addresses.filter((one) => one !== entryKey(group))) {
+    for (const address of addresses.filter((item) => item !== entryKey(group))) {
       put(address, group);
       marks.set(address, [groupAddressKey(group)]);
     }
@@ -66,8 +66,9 @@ export function readGroups({ rows, columns }: ListedTable, known: KnownNames): R
     for (const { title, text } of row.cells(hasMembers ? 'members' : 'address')) {
       if (/;range=\d+-\d+$/i.test(title))
         problems.push({ line: row.line, message: `has only a part of the members of ${group} (${title})` });
-      const meant = plainTitle(title) === 'memberuid' ? accountsIn(text, known) : membersIn(text, own, known);
-      for (const { members, problem } of meant) {
+      const resolved =
+        normaliseHeader(title) === 'memberuid' ? accountsIn(text, known) : membersIn(text, own, known);
+      for (const { members, problem } of resolved) {
         for (const member of members) put(member, group);
         if (problem !== undefined) problems.push({ line: row.line, message: problem });
       }
@@ -112,7 +113,7 @@ function groupOf(row: Row): string | null {
   if (given) return commonName(oneLine(given.text));
   const names = row.cells('known-as');
   const texts = NAME_TITLES.flatMap(
-    (title) => names.find((name) => plainTitle(name.title) === title)?.text ?? [],
+    (title) => names.find((name) => normaliseHeader(name.title) === title)?.text ?? [],
   );
   const [best] = texts;
   if (best === undefined) return null;
@@ -120,26 +121,28 @@ function groupOf(row: Row): string | null {
   return commonName(oneLine((best.includes('\n') && texts.find(isDistinguished)) || best));
 }
 
-const accountsIn = (cell: string, known: KnownNames): Meant[] =>
-  namesIn(cell).map((uid) => whoHasAccount(accountKey(uid), known) ?? unknownMember(uid));
+const accountsIn = (cell: string, known: KnownNames): Resolved[] =>
+  namesIn(cell).map((uid) => findByAccount(accountKey(uid), known) ?? unknownMember(uid));
 
-function membersIn(cell: string, own: OwnGroups, known: KnownNames): Meant[] {
-  const meant: Meant[] = [];
+function membersIn(cell: string, own: OwnGroups, known: KnownNames): Resolved[] {
+  const resolved: Resolved[] = [];
   // A line that is the name of somebody is not taken apart, whatever signs it has.
   const rest = cell.split('\n').map((line) => {
-    const whole = line.includes('=') ? whoIsAt(oneLine(line), own, known) : null;
-    if (whole) meant.push(whole);
+    const whole = line.includes('=') ? findByAddress(oneLine(line), own, known) : null;
+    if (whole) resolved.push(whole);
     return whole ? '' : line;
   });
-  return [...meant, ...namesIn(rest.join('\n')).flatMap((name) => whoIsMeant(name, own, known))];
+  return [...resolved, ...namesIn(rest.join('\n')).flatMap((name) => resolveMember(name, own, known))];
 }
 
-function whoIsMeant(name: string, own: OwnGroups, known: KnownNames): Meant | Meant[] {
+function resolveMember(name: string, own: OwnGroups, known: KnownNames): Resolved | Resolved[] {
   if (/^uid=[^,]*$/i.test(name))
-    return whoHasAccount(accountKey(name.slice('uid='.length)), known) ?? unknownMember(name);
+    return findByAccount(accountKey(name.slice('uid='.length)), known) ?? unknownMember(name);
   if (isOfDirectory(name))
-    return whoIsAt(name, own, known) ?? groupCalledLike(name, own, known) ?? unknownMember(commonName(name));
-  if (!name.includes('@')) return whoIsCalled(name, own, known) ?? unknownMember(name);
+    return (
+      findByAddress(name, own, known) ?? findGroupByName(name, own, known) ?? unknownMember(commonName(name))
+    );
+  if (!name.includes('@')) return findByName(name, own, known) ?? unknownMember(name);
   const group = own.byName.get(entryKey(name));
   if (group !== undefined) return { members: [group] };
   const { addresses, wrong } = addressesIn(name);

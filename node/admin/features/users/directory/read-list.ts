@@ -9,9 +9,9 @@ import { rowsOf, type TableRow } from '#node/admin/server/api/read-table.ts';
 import { type Encoding, fileText } from './file-text.ts';
 import type { KnownNames } from './known-names.ts';
 import { isLdif, ldifRows } from './ldif-rows.ts';
-import { type LineProblem, type ListedTable, listedTable } from './parse-table.ts';
+import { type LineProblem, type ParsedTable, parseTable } from './parse-table.ts';
 import { readGroups } from './read-groups.ts';
-import { readPeople } from './read-users.ts';
+import { readUsers } from './read-users.ts';
 import { readWholeDirectory } from './whole-directory.ts';
 
 export interface ListFile {
@@ -48,10 +48,10 @@ export function readList({ bytes, encoding, columns }: ListFile, known: KnownNam
 
 /** `rows`: with the titles first. */
 export function readRows(rows: readonly TableRow[], wanted: readonly string[], known: KnownNames): ReadRows {
-  const table = listedTable(rows, wanted);
+  const table = parseTable(rows, wanted);
   const whole = table.columns.some(({ job }) => job === 'members') ? readWholeDirectory(table) : null;
   const kind = whole ? 'people' : kindOf(table);
-  const read = whole ?? (kind === 'people' ? readPeople(table) : readGroups(table, known));
+  const read = whole ?? (kind === 'people' ? readUsers(table) : readGroups(table, known));
   if (read.entries.length === 0)
     throw new AdminRefusal(
       'malformed',
@@ -73,7 +73,7 @@ const firstOf = ([first]: readonly LineProblem[]): string | null =>
   first ? `line ${first.line}: ${first.message}.` : null;
 
 /** A column of members tells it; or one group in each line, and nothing else about the person. */
-function kindOf({ columns }: ListedTable): ListKind {
+function kindOf({ columns }: ParsedTable): ListKind {
   const has = (job: string): boolean => columns.some((column) => column.job === job);
   if (has('members')) return 'groups';
   return has('group') && !has('attribute') && !has('member-of') ? 'groups' : 'people';

@@ -4,9 +4,9 @@ import { accountKey, distinguishedKey, isAddress, shownKey } from '#domain/users
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { addressesIn, oneLine, valuesIn } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { isPlaceTitle, plainTitle } from './column-headers.ts';
+import { isPlaceTitle, normaliseHeader } from './column-headers.ts';
 import { groupNames } from './group-names.ts';
-import type { LineProblem, ListedTable, Row } from './parse-table.ts';
+import type { LineProblem, ParsedTable, Row } from './parse-table.ts';
 
 export interface ReadEntries {
   readonly entries: readonly ListEntry[];
@@ -22,7 +22,7 @@ interface Growing {
   readonly groups: Map<string, string>;
 }
 
-export function readPeople({ rows }: ListedTable): ReadEntries {
+export function readUsers({ rows }: ParsedTable): ReadEntries {
   const found = new Map<string, Growing>();
   const problems: LineProblem[] = [];
   const groups = groupNames();
@@ -59,7 +59,7 @@ export function readPeople({ rows }: ListedTable): ReadEntries {
 
 /** By which lists of groups may call the person. None may pass for a mail address. */
 function otherNamesOf(row: Row): string[] {
-  const accounts = row.cells('attribute').filter(({ title }) => plainTitle(title) === 'uid');
+  const accounts = row.cells('attribute').filter(({ title }) => normaliseHeader(title) === 'uid');
   return [...row.cells('known-as'), ...accounts].flatMap(({ title, text }) =>
     text
       .split('\n')
@@ -72,7 +72,7 @@ function otherNamesOf(row: Row): string[] {
 function keysOf(title: string, name: string): string[] {
   // Seats find their account by the name as the server spells it.
   if (isPlaceTitle(title)) return [...(isAddress(name) ? [] : [entryKey(name)]), distinguishedKey(name)];
-  const kind = plainTitle(title);
+  const kind = normaliseHeader(title);
   if (kind === 'uid') return valuesIn(name).map(accountKey);
   if (kind === 'objectsid') return /^S-[\d-]+$/i.test(name) ? [entryKey(name)] : [];
   if (kind === 'samaccountname') return /[@=:]|^S-1-/i.test(name) ? [] : [entryKey(name)];
@@ -82,8 +82,8 @@ function keysOf(title: string, name: string): string[] {
 /** The name to sign in with is one only where nothing else is: it may look like an address, and be none. */
 function addressesOf(row: Row): ReturnType<typeof addressesIn> {
   const found = row.cells('address', 'other-address').map(({ text }) => addressesIn(text));
-  const addresses = [...new Set(found.flatMap((one) => one.addresses))];
-  const wrong = [...new Set(found.flatMap((one) => one.wrong))];
+  const addresses = [...new Set(found.flatMap((item) => item.addresses))];
+  const wrong = [...new Set(found.flatMap((item) => item.wrong))];
   if (addresses.length > 0 || wrong.length > 0) return { addresses, wrong };
   return { addresses: row.cells('login').flatMap(({ text }) => addressesIn(text).addresses), wrong: [] };
 }

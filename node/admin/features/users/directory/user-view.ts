@@ -28,18 +28,18 @@ export interface PersonView extends PersonFacts {
 }
 
 /** `addresses`: all that lead to the person. `facts`: as rules are told them. */
-export function personView(
+export function userView(
   { directory, policy }: Pick<ReadModels, 'directory' | 'policy'>,
   addresses: readonly string[],
   facts: PersonFacts,
-  said: readonly Said[],
+  text: readonly Said[],
 ): PersonView {
   const ways = new Map(directory.waysToGroups(addresses).map((way) => [way.name, way]));
   const sources: PersonSource[] = [
     ...directory.listsWith(addresses).map(({ list, person }) => {
       return { kind: 'list' as const, name: list.name, atMs: list.atMs, ...person, silence: '' };
     }),
-    ...said.map(({ directory: name, person, atMs, silence }) => {
+    ...text.map(({ directory: name, person, atMs, silence }) => {
       const { attributes, groups } = person;
       return { kind: 'directory' as const, name, atMs, attributes, groups, silence };
     }),

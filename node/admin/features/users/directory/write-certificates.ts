@@ -4,43 +4,43 @@ import {
   directoryCertificatesDecider,
 } from '#domain/users/directory-certificates.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { CertificatesPreview, CertificatesRequest, Some } from './directory-types.ts';
 import { CERTIFICATE_ATTRIBUTES, type CertificatesPlan, planCertificates } from './plan-certificates.ts';
 import { noAnswer, searchServer, serverOf } from './read-server.ts';
 
-type Parts = PortParts & { readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'> };
+type Deps = ServiceDeps & { readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'> };
 
 const FIRST = 20; // Enough to see what it is about.
-const ENTRIES_AT_ONCE = 200; // What was written is recorded, even if the server goes away then.
+const ENTRIES_PER_BATCH = 200; // What was written is recorded, even if the server goes away then.
 
 export async function previewCertificates(
-  parts: Parts,
+  deps: Deps,
   request: CertificatesRequest,
   atMs: number,
 ): Promise<CertificatesPreview> {
-  return publishingPreview(await planned(parts, request, atMs), []);
+  return publishingPreview(await planned(deps, request, atMs), []);
 }
 
 export async function writeCertificates(
-  parts: Parts,
+  deps: Deps,
   request: CertificatesRequest,
   by: Actor,
 ): Promise<CertificatesPreview> {
-  return writePlanned(parts, request, await planned(parts, request, by.atMs), by);
+  return writePlanned(deps, request, await planned(deps, request, by.atMs), by);
 }
 
 export async function writePlanned(
-  parts: Parts,
+  deps: Deps,
   request: Parameters<typeof serverOf>[0],
   plan: CertificatesPlan,
   by: Actor,
 ): Promise<CertificatesPreview> {
   const refused: string[] = [];
-  for (let at = 0; at < plan.entries.length; at += ENTRIES_AT_ONCE) {
-    const some = plan.entries.slice(at, at + ENTRIES_AT_ONCE);
-    const end = await parts.fetch.changeDirectory({
+  for (let at = 0; at < plan.entries.length; at += ENTRIES_PER_BATCH) {
+    const some = plan.entries.slice(at, at + ENTRIES_PER_BATCH);
+    const end = await deps.fetch.changeDirectory({
       ...serverOf(request),
       changes: some.map(({ change }) => change),
     });
@@ -58,16 +58,16 @@ export async function writePlanned(
       at: by.atMs,
     } as const;
     const own = { ...by, requestId: `${by.requestId}|${at}` };
-    await perform(parts, directoryCertificatesDecider, DIRECTORY_CERTIFICATES_STREAM, command, own);
+    await perform(deps, directoryCertificatesDecider, DIRECTORY_CERTIFICATES_STREAM, command, own);
   }
   return publishingPreview(plan, refused);
 }
 
-async function planned(parts: Parts, request: CertificatesRequest, atMs: number): Promise<CertificatesPlan> {
+async function planned(deps: Deps, request: CertificatesRequest, atMs: number): Promise<CertificatesPlan> {
   const wanted = { ...request, what: 'people', columns: [], follow: [] } as const;
-  const end = await searchServer(parts.fetch, wanted, CERTIFICATE_ATTRIBUTES);
+  const end = await searchServer(deps.fetch, wanted, CERTIFICATE_ATTRIBUTES);
   if (end.kind !== 'ok') throw noAnswer(end);
-  return planCertificates(parts.models, end.entries, request.alsoSmime, atMs);
+  return planCertificates(deps.models, end.entries, request.alsoSmime, atMs);
 }
 
 const some = <T>(all: readonly T[]): Some<T> => ({ count: all.length, first: all.slice(0, FIRST) });

@@ -29,47 +29,47 @@ import { statementOf } from '#domain/users/erasure/statement.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, seen } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import { queueMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
-import { type FindingParts, findHeld } from './find-personal-data.ts';
+import { type FindDeps, findPersonalData } from './find-personal-data.ts';
 
 const SETTLE_MS = 1000; // Between sealing a secret and recording it lie milliseconds.
 const ROUNDS_MAX = 5;
 
-export interface ErasingParts extends FindingParts {
+export interface EraseDeps extends FindDeps {
   readonly authority: Pick<CertificateAuthority, 'revoke'>;
 }
 
 /** `known`: what remains, as far as only the caller knows it; null: only one that is under way is finished. */
-export async function carryOut(
-  parts: ErasingParts,
+export async function executeErasure(
+  deps: EraseDeps,
   address: string,
   known: readonly Remaining[] | null,
   by: Actor,
 ): Promise<void> {
   const stream = erasureStream(address);
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    await seen(parts);
+    await awaitReadModels(deps);
     const mayBegin = round === 0 && known !== null;
     // Another gateway has finished it: what is there now came afterwards.
-    if (!mayBegin && !parts.models.erasures.lastOf(address)?.underWay) return;
-    const { goes, remains } = await findHeld(parts, address);
-    const now = { ...by, requestId: `${by.requestId}|${round}`, atMs: parts.nowMs() };
+    if (!mayBegin && !deps.models.erasures.lastOf(address)?.underWay) return;
+    const { goes, remains } = await findPersonalData(deps, address);
+    const now = { ...by, requestId: `${by.requestId}|${round}`, atMs: deps.nowMs() };
     const found = { address, goes, remains: [...remains, ...(known ?? [])], at: now.atMs };
-    const all = await perform(parts, erasureDecider, stream, { type: 'BeginErasure', ...found }, now);
+    const all = await perform(deps, erasureDecider, stream, { type: 'BeginErasure', ...found }, now);
     if (all === null) return;
     if (round > 0 && countsOf(goes).length === 0) {
-      await closePdfMailboxes(parts, address, all.goes);
+      await closePdfMailboxes(deps, address, all.goes);
       const statement = statementOf(countsOf(all.goes), all.remains);
-      await perform(parts, erasureDecider, stream, { type: 'EndErasure', statement, at: now.atMs }, now);
+      await perform(deps, erasureDecider, stream, { type: 'EndErasure', statement, at: now.atMs }, now);
       return;
     }
     // Nothing names the data key of an imported key any more once that is out of use: the list of the log does.
     const due = { ...goes, 'data-key': all.goes['data-key'] ?? [] };
-    const step = steps(parts, address, all.goes);
+    const step = steps(deps, address, all.goes);
     for (const kind of ERASED_KINDS)
       for (const id of due[kind] ?? [])
         await step[kind](id, { ...now, requestId: `${now.requestId}|${kind}|${id}` });
@@ -84,9 +84,9 @@ export async function carryOut(
 type Step = (id: string, by: Actor) => Promise<unknown>;
 
 /** A refusal means that the thing has changed meanwhile: the next look finds what is left of it. */
-function steps(parts: ErasingParts, address: string, all: Erasable): Record<ErasedKind, Step> {
-  const { ledger, models, keys } = parts;
-  const at = parts.nowMs();
+function steps(deps: EraseDeps, address: string, all: Erasable): Record<ErasedKind, Step> {
+  const { ledger, models, keys } = deps;
+  const at = deps.nowMs();
   const run = <C, E extends { readonly type: string }, S, R extends string>(
     decider: Decider<C, E, S, R>,
     stream: string,
@@ -107,7 +107,7 @@ function steps(parts: ErasingParts, address: string, all: Erasable): Record<Eras
     async 'own-certificate'(id, by) {
       // Partners must stop encrypting to a key that nobody has.
       if ((models.certificates.get(id)?.facts.notAfter ?? 0) > at)
-        await parts.authority.revoke(id, 'cessationOfOperation', {
+        await deps.authority.revoke(id, 'cessationOfOperation', {
           ...by,
           requestId: `${by.requestId}|revoke`,
         });
@@ -160,17 +160,17 @@ function deadKey(): string {
 }
 
 /** Letters that went out as PDF may lie on the webmail servers, too, where their password would still open them. */
-async function closePdfMailboxes(parts: ErasingParts, address: string, goes: Erasable): Promise<void> {
-  const servers = parts.models.webmail.servers().map(({ name }) => name);
+async function closePdfMailboxes(deps: EraseDeps, address: string, goes: Erasable): Promise<void> {
+  const servers = deps.models.webmail.servers().map(({ name }) => name);
   if (servers.length === 0) return;
   for (const [version, sender] of (goes['pdf-password'] ?? []).map(halves)) {
-    const mailbox = await parts.keys.pdfMailboxName({
+    const mailbox = await deps.keys.pdfMailboxName({
       stream: pdfPairStream(sender, address),
       version: Number(version),
     });
     const closed = { series: 2, changes: 2, lock: null, isClosed: true, ofPdf: true } as const;
     const record = { v: 1, mailbox, publicKey: deadKey(), language: 'en', ...closed } as const;
-    const sending = { servers, node: parts.settings.node, nowMs: parts.nowMs() };
-    await queueMailboxRecord(parts.layout, { address }, record, sending);
+    const sending = { servers, node: deps.settings.node, nowMs: deps.nowMs() };
+    await queueMailboxRecord(deps.layout, { address }, record, sending);
   }
 }

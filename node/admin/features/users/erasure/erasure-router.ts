@@ -2,21 +2,21 @@
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { ErasurePort } from './erasure-types.ts';
+import type { ErasureService } from './erasure-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly erasure: ErasurePort;
+  interface AdminServices {
+    readonly erasure: ErasureService;
   }
 }
 
 const address = line(320).min(3);
 const position = z.string().regex(/^[1-9]\d{0,18}$/);
 
-export const erasureProcedures = router({
+export const erasureRouter = router({
   preview: read({ access: 'erasure', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ address }))
-    .query(({ ctx, input }) => ctx.ports.erasure.preview(input)),
+    .query(({ ctx, input }) => ctx.services.erasure.preview(input)),
 
   erase: change({
     access: 'erasure',
@@ -28,10 +28,10 @@ export const erasureProcedures = router({
     .input(
       z.strictObject({ address, confirm: line(320), despiteWaiting: z.boolean().default(false), reason }),
     )
-    .mutation(forwardTo((ports) => ports.erasure.erase)),
+    .mutation(forwardTo((services) => services.erasure.erase)),
 
   list: read({ access: 'erasure', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.erasure.list(),
+    ctx.services.erasure.list(),
   ),
 
   proof: read({ access: 'erasure', scope: 'gateway', past: false, discloses: dataExport('address') })
@@ -39,6 +39,6 @@ export const erasureProcedures = router({
     .query(async ({ ctx, input }) => ({
       fileName: 'erasure.txt',
       mediaType: 'text/plain',
-      base64: Buffer.from(await ctx.ports.erasure.proof(input)).toString('base64'),
+      base64: Buffer.from(await ctx.services.erasure.proof(input)).toString('base64'),
     })),
 });

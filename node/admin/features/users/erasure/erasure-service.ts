@@ -5,41 +5,41 @@ import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import { countsOf, type Erasable, isWorthErasing } from '#domain/users/erasure/erasure.ts';
 import type { Consequence } from '#domain/users/erasure/statement.ts';
 import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
-import { withConsent } from '#node/admin/features/access/approvals/require-approval.ts';
-import { heldQuestionSchema, queuedQuestionSchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
-import type { QueuePort } from '#node/admin/features/mail/queue/queue-types.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ErasureRecord } from '#projections/erasures.ts';
-import { carryOut, type ErasingParts } from './erase.ts';
-import type { ErasurePort, ErasurePreview, ErasureRow } from './erasure-types.ts';
-import { findHeld } from './find-personal-data.ts';
+import { type EraseDeps, executeErasure } from './erase.ts';
+import type { ErasurePreview, ErasureRow, ErasureService } from './erasure-types.ts';
+import { findPersonalData } from './find-personal-data.ts';
 
-const BROKEN_OFF_MS = 60_000; // Until then the gateway that began it is thought to be at work.
+const INTERRUPTED_MS = 60_000; // Until then the gateway that began it is thought to be at work.
 
-interface ErasureParts extends ErasingParts {
-  readonly queue: Pick<QueuePort, 'heldEverywhere' | 'queuedEverywhere'>;
+interface ErasureDeps extends EraseDeps {
+  readonly queue: Pick<QueueService, 'heldEverywhere' | 'queuedEverywhere'>;
 }
 
 const fail = (error: Error): never => {
-  throw unavailable(error);
+  throw toRefusal(error);
 };
 
-export function erasurePort(parts: ErasureParts): ErasurePort {
-  const { erasures } = parts.models;
+export function erasureService(deps: ErasureDeps): ErasureService {
+  const { erasures } = deps.models;
   return {
-    preview: ({ address }) => previewOf(parts, address).catch(fail),
+    preview: ({ address }) => previewOf(deps, address).catch(fail),
     async erase(request, by) {
-      const { address, isPossible, waiting, remains } = await previewOf(parts, request.address).catch(fail);
+      const { address, isPossible, waiting, remains } = await previewOf(deps, request.address).catch(fail);
       if (addressKey(request.confirm) !== address)
         throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
       if (!isPossible)
         throw new AdminRefusal('unknown', 'Nothing that can be erased is held about this address.');
       if (!request.despiteWaiting) refuseWaiting(waiting);
       const known = remains.filter(({ kind }) => kind === 'waiting-mail');
-      await withConsent(parts, { act: 'erase-person', about: { address } }, by, () =>
-        carryOut(parts, address, known, by).catch(fail),
+      await withApproval(deps, { act: 'erase-person', about: { address } }, by, () =>
+        executeErasure(deps, address, known, by).catch(fail),
       );
       return rowOf(erasures.lastOf(address)!);
     },
@@ -48,12 +48,12 @@ export function erasurePort(parts: ErasureParts): ErasurePort {
         .all()
         .sort((a, b) => Number(b.position - a.position))
         .map(rowOf),
-    async proof({ address: typed, position }) {
-      const address = addressKey(addressOf(typed));
-      const ended = erasures.all().filter((one) => one.address === address && one.underWay === null);
-      const found = ended.findLast((one) => position === null || String(one.position) === position);
+    async proof({ address: input, position }) {
+      const address = addressKey(addressOf(input));
+      const ended = erasures.all().filter((item) => item.address === address && item.underWay === null);
+      const found = ended.findLast((item) => position === null || String(item.position) === position);
       if (!found) throw new AdminRefusal('unknown', 'No erasure of this address has ended.');
-      return erasureProof(parts.ledger, found.position).catch(fail);
+      return erasureProof(deps.ledger, found.position).catch(fail);
     },
   };
 }
@@ -63,26 +63,26 @@ const rowOf = ({ underWay, position, ...row }: ErasureRecord): ErasureRow => ({
   position: underWay ? null : String(position),
 });
 
-async function previewOf(parts: ErasureParts, typed: string): Promise<ErasurePreview> {
-  const address = addressKey(addressOf(typed));
+async function previewOf(deps: ErasureDeps, input: string): Promise<ErasurePreview> {
+  const address = addressKey(addressOf(input));
   if (domainOfKeys(address) !== null)
     throw new AdminRefusal(
       'not-allowed',
       'This address holds the keys of a whole mail domain. It is no person.',
     );
-  await seen(parts);
+  await awaitReadModels(deps);
   const [{ goes, remains }, waiting] = await Promise.all([
-    findHeld(parts, address),
-    waitingOf(parts, address),
+    findPersonalData(deps, address),
+    waitingOf(deps, address),
   ]);
-  const { directory } = parts.models;
+  const { directory } = deps.models;
   const { present, former } = directory.addressesOfAccount(address);
   const others = new Set([...directory.addressesOf(address), ...present, ...former].map(addressKey));
   others.delete(address);
   const mayWait = waiting.mails + waiting.silent.length > 0;
   return {
     ...{ address, waiting, goes: countsOf(goes), follows: consequencesOf(goes), otherAddresses: [...others] },
-    isPossible: isWorthErasing({ goes, remains }) || Boolean(parts.models.erasures.lastOf(address)?.underWay),
+    isPossible: isWorthErasing({ goes, remains }) || Boolean(deps.models.erasures.lastOf(address)?.underWay),
     remains: mayWait ? [...remains, { kind: 'waiting-mail', count: waiting.mails, names: [] }] : remains,
   };
 }
@@ -97,10 +97,10 @@ function consequencesOf(goes: Erasable): Consequence[] {
   return follows.flatMap(([consequence, cause]) => (cause ? [consequence] : []));
 }
 
-async function waitingOf({ queue }: ErasureParts, address: string): Promise<ErasurePreview['waiting']> {
+async function waitingOf({ queue }: ErasureDeps, address: string): Promise<ErasurePreview['waiting']> {
   const lists = await Promise.all([
-    queue.heldEverywhere(heldQuestionSchema.parse({ search: address })),
-    queue.queuedEverywhere(queuedQuestionSchema.parse({ search: address })),
+    queue.heldEverywhere(heldQuerySchema.parse({ search: address })),
+    queue.queuedEverywhere(queuedQuerySchema.parse({ search: address })),
   ]);
   const isTheirs = ({ sender, recipients }: { sender: string; recipients: readonly string[] }): boolean =>
     [sender, ...recipients].map(addressKey).includes(address);
@@ -127,10 +127,10 @@ function refuseWaiting({ mails, silent }: ErasurePreview['waiting']): void {
 }
 
 /** Finishes erasures that broke off, in the name of who began them. */
-export async function finishErasures(parts: ErasingParts, leads: () => Promise<boolean>): Promise<void> {
-  for (const { address, actor, reason, underWay } of parts.models.erasures.all()) {
-    if (!underWay || parts.nowMs() - underWay.at < BROKEN_OFF_MS) continue;
-    if (!(await parts.ledger.status()).writable || !(await leads())) return;
-    await carryOut(parts, address, null, { actor, reason, requestId: randomUUID(), atMs: parts.nowMs() });
+export async function finishErasures(deps: EraseDeps, leads: () => Promise<boolean>): Promise<void> {
+  for (const { address, actor, reason, underWay } of deps.models.erasures.all()) {
+    if (!underWay || deps.nowMs() - underWay.at < INTERRUPTED_MS) continue;
+    if (!(await deps.ledger.status()).writable || !(await leads())) return;
+    await executeErasure(deps, address, null, { actor, reason, requestId: randomUUID(), atMs: deps.nowMs() });
   }
 }

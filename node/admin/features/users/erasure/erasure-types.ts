@@ -26,7 +26,7 @@ export interface ErasureRow {
   readonly reason: string;
 }
 
-export interface ErasurePort {
+export interface ErasureService {
   preview(request: { address: string }): Promise<ErasurePreview>;
   /** `confirm`: the address once more. Refused while mail waits, unless `despiteWaiting`. */
   erase(

@@ -3,26 +3,26 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type HeldKeys, heldKeys } from './personal-keys.ts';
+import { type PersonalKeys, personalKeys } from './personal-keys.ts';
 
-export interface FindingParts extends PortParts {
+export interface FindDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
   readonly nowMs: () => number;
 }
 
-export interface Held {
+export interface PersonalData {
   readonly goes: Erasable;
   readonly remains: readonly Remaining[];
 }
 
 /** `address`: its `addressKey`. */
-export async function findHeld(parts: FindingParts, address: string): Promise<Held> {
-  const { models } = parts;
-  const keys = heldKeys(models, address);
+export async function findPersonalData(deps: FindDeps, address: string): Promise<PersonalData> {
+  const { models } = deps;
+  const keys = personalKeys(models, address);
   const person = models.people.stateOf(address);
   const hasSeat =
     person.status === 'enrolled' || (person.status === 'removed' && person.retired !== undefined);
@@ -36,9 +36,9 @@ export async function findHeld(parts: FindingParts, address: string): Promise<He
     request: only(models.externalIssuing.requestOf(address).status !== 'none'),
     deputy: [...models.deputies.all()]
       .filter(
-        (one) => one.until > parts.nowMs() && [one.address, one.deputy].map(addressKey).includes(address),
+        (item) => item.until > deps.nowMs() && [item.address, item.deputy].map(addressKey).includes(address),
       )
-      .map((one) => addressKey(one.address)),
+      .map((item) => addressKey(item.address)),
     assignment: keys.assignments,
     'own-certificate': keys.ownCertificates,
     certificate: keys.certificates,
@@ -51,17 +51,17 @@ export async function findHeld(parts: FindingParts, address: string): Promise<He
       .lists()
       .filter(({ directory, entries }) => directory === null && entries.has(entryKey(address)))
       .map(({ name }) => name),
-    'data-key': await subjectsOf(parts, address, keys, passwords.length > 0 || hasMailbox),
+    'data-key': await subjectsOf(deps, address, keys, passwords.length > 0 || hasMailbox),
   };
   const goes = Object.fromEntries(Object.entries(all).filter(([, ids]) => ids.length > 0));
-  return { goes, remains: await remainsOf(parts, address, keys, goes) };
+  return { goes, remains: await remainsOf(deps, address, keys, goes) };
 }
 
 /** Those that seal something count also when this gateway's vault does not have them yet. */
 async function subjectsOf(
-  { ledger }: PortParts,
+  { ledger }: ServiceDeps,
   address: string,
-  { privateKeys }: HeldKeys,
+  { privateKeys }: PersonalKeys,
   isPartner: boolean,
 ): Promise<string[]> {
   const subjects = new Set(privateKeys.flatMap(({ facts }) => facts.secret?.subject ?? []));
@@ -72,31 +72,31 @@ async function subjectsOf(
 }
 
 async function remainsOf(
-  parts: FindingParts,
+  deps: FindDeps,
   address: string,
-  keys: HeldKeys,
+  keys: PersonalKeys,
   goes: Erasable,
 ): Promise<Remaining[]> {
-  const { models, settings, ledger } = parts;
+  const { models, settings, ledger } = deps;
   const remains: Remaining[] = [];
-  const told = (kind: RemainingKind, holds: boolean): void =>
+  const addRemaining = (kind: RemainingKind, holds: boolean): void =>
     void (holds && remains.push({ kind, count: 0, names: [] }));
   const counted = (kind: RemainingKind, count: number, names: readonly string[] = []): void =>
     void (count > 0 && remains.push({ kind, count, names }));
-  const isCluster = (await parts.cluster.view()).mode !== 'single';
+  const isCluster = (await deps.cluster.view()).mode !== 'single';
   const hasSecrets = goes['data-key'] !== undefined;
-  told('log', true);
-  told('backups', true);
+  addRemaining('log', true);
+  addRemaining('backups', true);
   // Each gateway of a cluster has its own settings; none may be longer.
   counted('traces', isCluster ? KEPT_DAYS_MAX : settings.protect.tracesKeptDays);
   counted('decisions', isCluster ? KEPT_DAYS_MAX : settings.protect.decisionsKeptDays);
-  told('memory', hasSecrets);
-  told('cluster', isCluster && hasSecrets);
-  told(
+  addRemaining('memory', hasSecrets);
+  addRemaining('cluster', isCluster && hasSecrets);
+  addRemaining(
     'webmail-servers',
     goes.mailbox !== undefined || (models.webmail.hasServers() && 'pdf-password' in goes),
   );
-  told('mailbox-lock', goes.mailbox !== undefined);
+  addRemaining('mailbox-lock', goes.mailbox !== undefined);
   const resident = keys.privateKeys.filter(({ facts }) => facts.resident !== undefined);
   const places = resident.flatMap(({ facts }) => {
     const uris = Object.values(facts.resident ?? {});
@@ -115,7 +115,7 @@ async function remainsOf(
   counted('partner-password', [...models.pdf.pairs()].filter(({ sender }) => sender === address).length);
   const directories = listsThatStay(models, address);
   counted('directory', directories.length, directories);
-  told('rules', isInRules(models, address));
+  addRemaining('rules', isInRules(models, address));
   return remains;
 }
 

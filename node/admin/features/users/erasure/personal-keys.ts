@@ -10,7 +10,7 @@ import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export interface HeldKeys {
+export interface PersonalKeys {
   /** Also the records of an OpenPGP key from before it was renewed. */
   readonly privateKeys: readonly OwnKey[];
   readonly ownCertificates: string[];
@@ -22,12 +22,12 @@ export interface HeldKeys {
 }
 
 /** `address`: its `addressKey`. */
-export function heldKeys(models: ReadModels, address: string): HeldKeys {
+export function personalKeys(models: ReadModels, address: string): PersonalKeys {
   const isTheirs = ({ facts: { owner } }: OwnKey): boolean =>
     owner.kind === 'person' && addressKey(owner.address) === address;
   const privateKeys = [...models.ownKeys.all()].filter(isTheirs);
   const imported = privateKeys.filter(({ facts }) => isImported(facts)).length;
-  const held: HeldKeys = {
+  const held: PersonalKeys = {
     ...{ privateKeys, ownCertificates: [], certificates: [], openPgpKeys: [] },
     assignments: models.reach.of(address).keys.map(({ key }) => `${key} ${address}`),
     counts: { shared: 0, blocked: 0, foreign: 0, imported },
@@ -51,7 +51,7 @@ export function heldKeys(models: ReadModels, address: string): HeldKeys {
   return held;
 }
 
-function addCertificates(models: ReadModels, address: string, held: HeldKeys): void {
+function addCertificates(models: ReadModels, address: string, held: PersonalKeys): void {
   const inDirectory = models.clientCertificates.of(address, models.directory);
   for (const { facts, status, trust, origin, firstPosition } of models.certificates.naming(address)) {
     const { sha256, addresses, usages } = facts;
@@ -80,7 +80,7 @@ function othersNamed(
 ): string[] {
   return addresses
     .map(addressKey)
-    .filter((one) => one !== address && (models.erasures.lastOf(one)?.position ?? 0n) < since);
+    .filter((item) => item !== address && (models.erasures.lastOf(item)?.position ?? 0n) < since);
 }
 
 const assignedElsewhere = ({ reach }: ReadModels, key: string, address: string): string[] =>

@@ -1,20 +1,20 @@
 /** Procedures about who reads the mail of absent people. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DeputiesPort } from './delegates-types.ts';
+import type { DelegatesService } from './delegates-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly deputies: DeputiesPort;
+  interface AdminServices {
+    readonly deputies: DelegatesService;
   }
 }
 
 const address = line(320).min(3);
 const time = z.number().int().min(0).max(8_640_000_000_000_000);
 
-export const deputiesProcedures = router({
+export const delegatesRouter = router({
   list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.ports.deputies.list(),
+    ctx.services.deputies.list(),
   ),
 
   appoint: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
@@ -29,9 +29,9 @@ export const deputiesProcedures = router({
         reason,
       }),
     )
-    .mutation(forwardTo((ports) => ports.deputies.appoint)),
+    .mutation(forwardTo((services) => services.deputies.appoint)),
 
   dismiss: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
-    .mutation(forwardTo((ports) => ports.deputies.dismiss)),
+    .mutation(forwardTo((services) => services.deputies.dismiss)),
 });

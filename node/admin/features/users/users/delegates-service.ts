@@ -1,12 +1,12 @@
 /** Deputies of absent people, from the read models; changes by their decider. */
 import { deputyDecider, deputyStream, goesInCircles } from '#domain/users/deputy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type PortParts, perform } from '#node/admin/server/api/service-deps.ts';
-import type { DeputiesPort } from './delegates-types.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { DelegatesService } from './delegates-types.ts';
 import { addressOf } from './parse-address.ts';
 
-export function deputiesPort(parts: PortParts & { readonly nowMs: () => number }): DeputiesPort {
-  const { models, nowMs } = parts;
+export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => number }): DelegatesService {
+  const { models, nowMs } = deps;
   const ours = (text: string): string => {
     const address = addressOf(text);
     if (models.people.domainOf(address)) return address;
@@ -33,11 +33,11 @@ export function deputiesPort(parts: PortParts & { readonly nowMs: () => number }
       if (goesInCircles(ship, (absent) => models.deputies.of(absent)))
         throw new AdminRefusal('not-allowed', `${deputy} is away then, and the mail would come back.`);
       const command = { type: 'AppointDeputy' as const, ...ship, at: by.atMs };
-      await perform(parts, deputyDecider, deputyStream(address), command, by);
+      await perform(deps, deputyDecider, deputyStream(address), command, by);
     },
     async dismiss({ address }, by) {
       const command = { type: 'DismissDeputy' as const, at: by.atMs };
-      await perform(parts, deputyDecider, deputyStream(addressOf(address)), command, by);
+      await perform(deps, deputyDecider, deputyStream(addressOf(address)), command, by);
     },
   };
 }

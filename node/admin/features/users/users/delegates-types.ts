@@ -17,7 +17,7 @@ export interface DeputyRow {
 
 export type AppointRequest = Omit<DeputyRow, 'isActive'>;
 
-export interface DeputiesPort {
+export interface DelegatesService {
   /** Present and future ones, by the address of the absent one. */
   list(): Promise<readonly DeputyRow[]>;
   /** Takes the place of an earlier one for the same person. */

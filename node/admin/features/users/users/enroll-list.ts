@@ -1,18 +1,24 @@
 /** Gives everybody in a list a seat; each line has its own result. */
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type PortParts, refusal, seen, unavailable } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  metaOf,
+  refusal,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { addressOf } from './parse-address.ts';
-import { type ListedPerson, peopleIn } from './user-list.ts';
+import { type ListedUser, parseUserList } from './user-list.ts';
 import type { EnrolledEntry } from './users-types.ts';
 
 const PEOPLE_MAX = 10_000; // In one request: some seconds.
 const AT_ONCE = 50; // They share the writes to the disk.
 const NAME_CHARS_MAX = 200;
 
-export async function enrollList(parts: PortParts, bytes: Uint8Array, by: Actor): Promise<EnrolledEntry[]> {
-  const people = peopleIn(bytes);
+export async function enrollList(deps: ServiceDeps, bytes: Uint8Array, by: Actor): Promise<EnrolledEntry[]> {
+  const people = parseUserList(bytes);
   if (people.length > PEOPLE_MAX)
     throw new AdminRefusal(
       'malformed',
@@ -21,26 +27,26 @@ export async function enrollList(parts: PortParts, bytes: Uint8Array, by: Actor)
   const entries: EnrolledEntry[] = [];
   try {
     for (let at = 0; at < people.length; at += AT_ONCE) {
-      const some = people.slice(at, at + AT_ONCE).map((person) => enroll(parts, person, by));
+      const some = people.slice(at, at + AT_ONCE).map((person) => enroll(deps, person, by));
       entries.push(...(await Promise.all(some)));
     }
-    await seen(parts);
+    await awaitReadModels(deps);
     return entries;
   } catch (error) {
-    throw unavailable(error as Error);
+    throw toRefusal(error as Error);
   }
 }
 
-async function enroll(parts: PortParts, person: ListedPerson, by: Actor): Promise<EnrolledEntry> {
+async function enroll(deps: ServiceDeps, person: ListedUser, by: Actor): Promise<EnrolledEntry> {
   try {
     const address = addressOf(person.address);
-    const domain = parts.models.people.domainOf(address);
+    const domain = deps.models.people.domainOf(address);
     if (!domain) throw new AdminRefusal('not-allowed', 'This address is in none of our mail domains.');
     const name = person.name.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ').slice(0, NAME_CHARS_MAX);
     const { language } = domain.settings;
     const command = { type: 'EnrolPerson' as const, address, name, language, at: by.atMs };
     const meta = { ...metaOf(by), requestId: `${by.requestId}|${address}` };
-    const done = await execute(parts.ledger, personDecider, personStream(address), command, meta);
+    const done = await execute(deps.ledger, personDecider, personStream(address), command, meta);
     if (done.kind === 'refused') throw refusal(done.refusal);
     return { address, outcome: done.events.length > 0 ? 'enrolled' : 'already-known', note: '' };
   } catch (error) {

@@ -5,7 +5,7 @@
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { readTable, textOf } from '#node/admin/server/api/read-table.ts';
 
-export interface ListedPerson {
+export interface ListedUser {
   /** As it stands there; not judged yet. */
   readonly address: string;
   readonly name: string;
@@ -17,14 +17,14 @@ const ADDRESS_TITLE =
 const NAME_TITLE =
   /^(?:name|display ?name|displayname|cn|full ?name|anzeigename|vollständiger name|weergavenaam|naam)$/i;
 
-export function peopleIn(octets: Uint8Array): ListedPerson[] {
-  const text = textOf(octets);
-  const people = /^(?:version: *1|dn::? )/m.test(text) ? ofLdif(text) : ofTable(readTable(octets));
+export function parseUserList(bytes: Uint8Array): ListedUser[] {
+  const text = textOf(bytes);
+  const people = /^(?:version: *1|dn::? )/m.test(text) ? ofLdif(text) : ofTable(readTable(bytes));
   if (people.length > 0) return people;
   throw new AdminRefusal('malformed', 'There is no mail address in this list.');
 }
 
-function ofTable(rows: readonly (readonly string[])[]): ListedPerson[] {
+function ofTable(rows: readonly (readonly string[])[]): ListedUser[] {
   const trimmed = rows.map((row) => row.map((cell) => cell.trim()));
   const at = trimmed.findIndex((row) => row.some((cell) => ADDRESS_TITLE.test(cell)));
   const titles = at < 0 ? [] : trimmed[at]!;
@@ -39,7 +39,7 @@ function ofTable(rows: readonly (readonly string[])[]): ListedPerson[] {
   });
 }
 
-function ofLdif(text: string): ListedPerson[] {
+function ofLdif(text: string): ListedUser[] {
   const unfolded = text.replace(/\r\n?/g, '\n').replace(/\n /g, '');
   return unfolded.split(/\n{2,}/).flatMap((entry) => {
     const fieldOf = (name: string): string => {

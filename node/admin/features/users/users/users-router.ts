@@ -14,11 +14,11 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { PeoplePort } from './users-types.ts';
+import type { UsersService } from './users-types.ts';
 
 declare module '#node/admin/server/api/context.ts' {
-  interface AdminPorts {
-    readonly people: PeoplePort;
+  interface AdminServices {
+    readonly people: UsersService;
   }
 }
 
@@ -27,28 +27,31 @@ const LIST_BASE64_MAX = 14 * 1024 * 1024; // 10 MB: an LDIF with photos is cut b
 const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
 const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'a mail domain');
 
-export const peopleProcedures = router({
+export const usersRouter = router({
   list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         ...pageInput('address', 'name', 'sinceMs'),
       }),
     )
-    .query(({ ctx, input }) => ctx.ports.people.list(input)),
+    .query(({ ctx, input }) => ctx.services.people.list(input)),
 
   enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, name: line(200), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.people.enroll)),
+    .mutation(forwardTo((services) => services.people.enroll)),
 
   enrollList: change({ access: 'people', scope: 'organisation', discloses: 'nothing', storesResponse: true })
     .input(z.strictObject({ base64: z.base64().max(LIST_BASE64_MAX), reason: optionalReason }))
     .mutation(({ ctx, input }) =>
-      ctx.ports.people.enrollList({ bytes: Buffer.from(input.base64, 'base64') }, actorOf(ctx, input.reason)),
+      ctx.services.people.enrollList(
+        { bytes: Buffer.from(input.base64, 'base64') },
+        actorOf(ctx, input.reason),
+      ),
     ),
 
   withdraw: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
-    .mutation(forwardTo((ports) => ports.people.withdraw)),
+    .mutation(forwardTo((services) => services.people.withdraw)),
 
   domains: read({
     access: 'mail-flow',
@@ -57,25 +60,25 @@ export const peopleProcedures = router({
     scope: 'organisation',
     past: true,
     discloses: 'nothing',
-  }).query(({ ctx }) => ctx.ports.people.domains()),
+  }).query(({ ctx }) => ctx.services.people.domains()),
 
   addDomain: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, organisation: organisationName.optional(), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.people.addDomain)),
+    .mutation(forwardTo((services) => services.people.addDomain)),
 
   setDomainLanguage: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, language: z.enum(['en', 'de', 'nl', 'fr']), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.people.setDomainLanguage)),
+    .mutation(forwardTo((services) => services.people.setDomainLanguage)),
 
   setRecipientCheck: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, check: z.enum(RECIPIENT_CHECKS), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.people.setRecipientCheck)),
+    .mutation(forwardTo((services) => services.people.setRecipientCheck)),
 
   setPublished: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, published: z.boolean(), reason: optionalReason }))
-    .mutation(forwardTo((ports) => ports.people.setPublished)),
+    .mutation(forwardTo((services) => services.people.setPublished)),
 
   removeDomain: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason }))
-    .mutation(forwardTo((ports) => ports.people.removeDomain)),
+    .mutation(forwardTo((services) => services.people.removeDomain)),
 });

@@ -4,13 +4,13 @@ import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { matches, type PortParts, page, perform } from '#node/admin/server/api/service-deps.ts';
+import { matches, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { enrollList } from './enroll-list.ts';
 import { addressOf, domainOf } from './parse-address.ts';
-import type { PeoplePort } from './users-types.ts';
+import type { UsersService } from './users-types.ts';
 
-export function peoplePort(parts: PortParts): PeoplePort {
-  const { models } = parts;
+export function usersService(deps: ServiceDeps): UsersService {
+  const { models } = deps;
   return {
     async list(request) {
       const rows = [...models.people.people()]
@@ -24,7 +24,7 @@ export function peoplePort(parts: PortParts): PeoplePort {
           openpgp: person.openPgp ? 1 : 0,
           sinceMs: person.sinceMs,
         }));
-      return page(rows, request);
+      return paginate(rows, request);
     },
     async enroll({ address, name }, by) {
       const canonical = addressOf(address);
@@ -33,17 +33,17 @@ export function peoplePort(parts: PortParts): PeoplePort {
       const { language } = domain.settings;
       const command = { type: 'EnrolPerson' as const, address: canonical, name, language, at: by.atMs };
       const stream = personStream(canonical);
-      const person = await perform(parts, personDecider, stream, command, by);
+      const person = await perform(deps, personDecider, stream, command, by);
       // From now on an operator answers for the seat.
       if (person.status === 'enrolled' && person.link) {
         const own = { ...by, requestId: `${by.requestId}|link` };
-        await perform(parts, personDecider, stream, { type: 'LinkPerson', link: null, at: by.atMs }, own);
+        await perform(deps, personDecider, stream, { type: 'LinkPerson', link: null, at: by.atMs }, own);
       }
     },
-    enrollList: ({ bytes }, by) => enrollList(parts, bytes, by),
+    enrollList: ({ bytes }, by) => enrollList(deps, bytes, by),
     async withdraw({ address }, by) {
       const canonical = addressOf(address);
-      await perform(parts, personDecider, personStream(canonical), { type: 'RemovePerson', at: by.atMs }, by);
+      await perform(deps, personDecider, personStream(canonical), { type: 'RemovePerson', at: by.atMs }, by);
     },
     async domains() {
       const people = [...models.people.people()];
@@ -53,7 +53,7 @@ export function peoplePort(parts: PortParts): PeoplePort {
           organisation,
           language: settings.language,
           recipientCheck,
-          published: parts.settings.publish ? published : null,
+          published: deps.settings.publish ? published : null,
           sinceMs,
           people: people.filter((p) => p.address.toLowerCase().endsWith(`@${domain}`)).length,
         }),
@@ -61,7 +61,7 @@ export function peoplePort(parts: PortParts): PeoplePort {
     },
     async addDomain({ domain, organisation }, by) {
       const canonical = domainOf(domain);
-      const chosen = knownOrganisation(parts.models, organisation ?? FIRST_ORGANISATION);
+      const chosen = knownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
       const settings = {
         enrolAtFirstNeed: true,
         certificatesPerPerson: 'two' as const,
@@ -74,7 +74,7 @@ export function peoplePort(parts: PortParts): PeoplePort {
         organisation: chosen,
         at: by.atMs,
       };
-      await perform(parts, mailDomainDecider, mailDomainStream(canonical), command, by);
+      await perform(deps, mailDomainDecider, mailDomainStream(canonical), command, by);
     },
     async setDomainLanguage({ domain, language }, by) {
       const canonical = domainOf(domain);
@@ -82,20 +82,20 @@ export function peoplePort(parts: PortParts): PeoplePort {
       if (!known) throw new AdminRefusal('unknown', 'This is not one of our mail domains.');
       const settings = { ...known.settings, language };
       const command = { type: 'ChangeMailDomain' as const, settings, at: by.atMs };
-      await perform(parts, mailDomainDecider, mailDomainStream(canonical), command, by);
+      await perform(deps, mailDomainDecider, mailDomainStream(canonical), command, by);
     },
     async setRecipientCheck({ domain, check }, by) {
       const command = { type: 'ChooseRecipientCheck' as const, check, at: by.atMs };
-      await perform(parts, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+      await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
     },
     async setPublished({ domain, published }, by) {
       const command = { type: 'ChoosePublication' as const, published, at: by.atMs };
-      await perform(parts, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+      await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
     },
     async removeDomain({ domain }, by) {
       const canonical = domainOf(domain);
       await perform(
-        parts,
+        deps,
         mailDomainDecider,
         mailDomainStream(canonical),
         { type: 'RemoveMailDomain', at: by.atMs },

@@ -35,7 +35,7 @@ export interface EnrolledEntry {
   readonly note: string;
 }
 
-export interface PeoplePort {
+export interface UsersService {
   list(request: PageRequest): Promise<Page<PersonRow>>;
   enroll(request: { address: string; name: string }, by: Actor): Promise<void>;
   /** Everybody in a CSV or LDIF file; who is refused does not stop the others. */

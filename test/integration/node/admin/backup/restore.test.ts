@@ -25,8 +25,8 @@ import { headOf } from '#node/admin/backup/format/tar.ts';
 import { restoreBackup } from '#node/admin/backup/restore-backup.ts';
 import { startJob } from '#node/admin/backup/start-job.ts';
 import { writeBackup } from '#node/admin/backup/write-backup.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
@@ -80,7 +80,7 @@ async function refused(expected: RegExp, ...given: Parameters<typeof restore>): 
 
 before(async () => {
   stage = await realParts();
-  await certificatesPort(stage.parts).createKeys(
+  await certificatesService(stage.parts).createKeys(
     { address: 'alice@example.org', technology: 'smime' },
     stage.by('cli'),
   );
@@ -111,7 +111,7 @@ describe('a backup', () => {
     let changes = 0;
     const file = await backup(async (piece) => {
       if (piece.toString('latin1', 0, 4) !== 'log/') return;
-      await peoplePort(stage.parts).addDomain({ domain: `new-${changes++}.example` }, stage.by('cli'));
+      await usersService(stage.parts).addDomain({ domain: `new-${changes++}.example` }, stage.by('cli'));
       await ledger.vault.put(`later/${changes}`, randomBytes(32));
     });
     assert.ok(changes > 3);

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { bind } from '#node/admin/features/access/operators/bind-operator.ts';
 import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
-import { ownActor } from '#node/admin/features/access/operators/sign-in-deps.ts';
+import { selfActor } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import type { TokenRow } from '#node/admin/server/rest/tokens-types.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
@@ -152,7 +152,12 @@ describe('the break-glass account', () => {
     const { signIn: parts, operators } = web.state;
     await web.addOperator('break-glass', ['auditor']);
     await withApp('break-glass');
-    await bind(parts, 'break-glass', { issuer: 'https://id.example.org', subject: 'u' }, ownActor('anna', 0));
+    await bind(
+      parts,
+      'break-glass',
+      { issuer: 'https://id.example.org', subject: 'u' },
+      selfActor('anna', 0),
+    );
     operators.set('break-glass', { ...operators.get('break-glass')!, enabled: false });
     const made = await (await signedIn('anna')).mutate('signIn.makeBreakGlass', { reason: 'safe' });
     ({ password } = made.data as { password: string });

@@ -7,9 +7,9 @@ import { after, before, it, type TestContext } from 'node:test';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
 import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alarm-mails.ts';
 import { alarmWatch, type WatchParts } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
-import { alarmsPort } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alarms.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -48,7 +48,7 @@ async function gatewayWith(t: TestContext, ...others: { parts: WatchParts }[]) {
   };
   const watching = { ...real.parts, alarmWatch: alarmWatch(parts) };
   const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
-  await alarmsPort(watching).setChannel(channel, real.by('cli'));
+  await alertsService(watching).setChannel(channel, real.by('cli'));
   return {
     parts,
     endSend,
@@ -97,7 +97,7 @@ it('are taken from another gateway only for the address of a channel', async (t)
 
 it('are a failing channel as soon as their mail domain is removed, and until it is back', async (t) => {
   const { look, problems, queued } = await gatewayWith(t);
-  const [people, ours] = [peoplePort(real.parts), { domain: 'example.org' }];
+  const [people, ours] = [usersService(real.parts), { domain: 'example.org' }];
   await people.removeDomain(ours, real.by('cli'));
   assert.match(await problems(), /the mail domain of it@example.org was removed/);
   await look();

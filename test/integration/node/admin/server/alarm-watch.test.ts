@@ -14,7 +14,7 @@ import {
   alarmWatch,
   type WatchParts,
 } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
-import { alarmsPort } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alarms.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
@@ -61,7 +61,7 @@ function watchOf(name: string = randomUUID(), more: Partial<WatchParts> = {}): A
     ...more,
   });
 }
-const portOf = (watch: AlarmWatch) => alarmsPort({ ...real.parts, alarmWatch: watch });
+const portOf = (watch: AlarmWatch) => alertsService({ ...real.parts, alarmWatch: watch });
 const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
 
 /** What the webhook gets from a look after so many minutes. */

@@ -13,11 +13,11 @@ import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backu
 import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { backupAlarms } from '#node/admin/features/system/backup/backup-alarms.ts';
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
-import { backupPort } from '#node/admin/features/system/backup/backup-service.ts';
-import type { BackupPlanChange, BackupPort } from '#node/admin/features/system/backup/backup-types.ts';
+import { backupService } from '#node/admin/features/system/backup/backup-service.ts';
+import type { BackupPlanChange, BackupService } from '#node/admin/features/system/backup/backup-types.ts';
 import { removeExpired } from '#node/admin/features/system/backup/remove-expired.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
@@ -31,8 +31,8 @@ const plan: BackupPlanChange = {
   ...{ everyHours: 0, atHourUtc: 2, keepDays: 30 },
 };
 let stage: RealParts;
-let backups: BackupPort;
-let portWith: (allowPrivate: string[]) => BackupPort;
+let backups: BackupService;
+let portWith: (allowPrivate: string[]) => BackupService;
 
 before(async () => {
   stage = await realParts();
@@ -40,7 +40,7 @@ before(async () => {
   await runner.stop(); // Only the plan is looked at here.
   portWith = (allowPrivate) => {
     const settings = { ...stage.parts.settings, fetch: { ...stage.parts.settings.fetch, allowPrivate } };
-    return backupPort({ ...stage.parts, settings, backups: runner }, () =>
+    return backupService({ ...stage.parts, settings, backups: runner }, () =>
       assert.fail('no status is needed'),
     );
   };
@@ -106,7 +106,7 @@ describe('the plan for backups', () => {
   });
 
   it('needs a second person for a new key when the export of a private key does', async () => {
-    const approvals = approvalsPort(stage.parts, ACCESS_RULES);
+    const approvals = approvalsService(stage.parts, ACCESS_RULES);
     const acts = ['export-private-key'] as const;
     await approvals.setPolicy({ acts }, stage.by('anna'));
     await set({ keepDays: 14 });

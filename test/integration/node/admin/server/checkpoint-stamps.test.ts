@@ -11,11 +11,11 @@ import { exportLog } from '#node/admin/audit/export-log.ts';
 import { verifyExport } from '#node/admin/audit/verify-export.ts';
 import {
   checkpointStampAlarms,
-  checkpointStampsPort,
+  checkpointStampsService,
 } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
-import { stampLook } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
-import { timeStampsPort } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
+import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { draft } from '../../../../support/consensus/scratch-log.ts';
@@ -30,7 +30,7 @@ import {
 const LATER_MS = 61_000; // Three of them stay within what the clocks may differ.
 let stage: RealParts;
 let clock: Clock;
-let parts: RealParts['parts'] & Parameters<typeof stampLook>[0];
+let parts: RealParts['parts'] & Parameters<typeof checkpointStampJob>[0];
 let look: () => Promise<void>;
 let isAway = false;
 let asked = 0;
@@ -46,7 +46,7 @@ before(async () => {
       : { kind: 'ok', status: 200, bytes: clock.answer(body) };
   };
   parts = { ...stage.parts, fetch: { exchange } as Pick<FetchPort, 'exchange'> };
-  look = stampLook(parts, async () => true);
+  look = checkpointStampJob(parts, async () => true);
 });
 after(async () => {
   await stage?.stop();
@@ -65,15 +65,15 @@ async function exported(): Promise<string> {
 
 describe('time stamps of the log', () => {
   it('need a server, and are made once although two gateways try', async () => {
-    const choose = () => checkpointStampsPort(parts).choose({ everyMinutes: 1 }, stage.by('cli'));
+    const choose = () => checkpointStampsService(parts).choose({ everyMinutes: 1 }, stage.by('cli'));
     await assert.rejects(choose(), /no time stamp server/);
     const server = { url: 'https://clock.example/', trusted: { base64: clock.root.toString('base64') } };
-    await timeStampsPort(parts).set(server, stage.by('cli'));
+    await timeStampsService(parts).set(server, stage.by('cli'));
     await look();
     await choose();
-    await stampLook(parts, async () => false)();
+    await checkpointStampJob(parts, async () => false)();
     assert.equal(asked, 0);
-    await Promise.all([look(), stampLook(parts, async () => true)()]);
+    await Promise.all([look(), checkpointStampJob(parts, async () => true)()]);
     assert.deepEqual(await kinds(), ['Stamped']);
   });
 
@@ -86,7 +86,7 @@ describe('time stamps of the log', () => {
 
   it('raise an alarm while they fail, and fill no log meanwhile', async () => {
     isAway = true;
-    await peoplePort(parts).addDomain({ domain: 'other.example' }, stage.by('cli'));
+    await usersService(parts).addDomain({ domain: 'other.example' }, stage.by('cli'));
     for (let n = 0; n < 2; n++) {
       await look();
       stage.advance(LATER_MS);

@@ -13,7 +13,7 @@ import {
   recordWaitingDisclosures,
 } from '#node/admin/audit/record-disclosure.ts';
 import { ADMIN_PROCEDURES, adminRouter } from '#node/admin/server/admin-router.ts';
-import type { AdminContext, AdminPorts } from '#node/admin/server/api/context.ts';
+import type { AdminContext, AdminServices } from '#node/admin/server/api/context.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
@@ -41,7 +41,7 @@ describe('a disclosure', () => {
   after(() => running.dispose());
 
   /** The real procedures and the real log, around ports that only answer. */
-  function operator(disclose: AdminPorts['disclose']) {
+  function operator(disclose: AdminServices['disclose']) {
     const words = async ({ name }: { name: string }) =>
       name === 'tenant' ? { inside: 'the secret word' } : assert.fail();
     const ports = { disclose, cloud: { words }, logExport: { begin: async () => ({ path: '/somewhere' }) } };
@@ -58,7 +58,7 @@ describe('a disclosure', () => {
     } as unknown as AdminContext);
   }
   const into =
-    (log: DisclosurePorts['ledger']): AdminPorts['disclose'] =>
+    (log: DisclosurePorts['ledger']): AdminServices['disclose'] =>
     (said, by) =>
       recordDisclosure({ ledger: log, layout: running.layout }, said, by);
 

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { domainKeysPort } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
-import type { DomainKeysPort } from '#node/admin/features/pki/domain-keys/domain-keys-types.ts';
-import { metaOf, seen } from '#node/admin/server/api/service-deps.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
+import type { DomainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-types.ts';
+import { awaitReadModels, metaOf } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { renewPeople } from '#node/pki/ca/renewal.ts';
@@ -21,11 +21,11 @@ const DAY_MS = 86_400_000;
 const CAROL = 'carol@example.org'; // She has no keys.
 const domain = 'example.org';
 let stage: RealParts;
-let port: DomainKeysPort;
+let port: DomainKeysService;
 
 before(async () => {
   stage = await realParts();
-  port = domainKeysPort(stage.parts);
+  port = domainKeysService(stage.parts);
 });
 after(() => stage?.stop());
 
@@ -70,7 +70,7 @@ describe('the keys of a mail domain', () => {
     stage.advance(710 * DAY_MS);
     const before = await inUse();
     assert.equal(await renew(), 1);
-    await seen(parts);
+    await awaitReadModels(parts);
     assert.notDeepEqual(await inUse(), before);
     assert.deepEqual(opening(), [3, 1]);
   });
@@ -78,7 +78,7 @@ describe('the keys of a mail domain', () => {
   it('sign no more once they are retired, but open mail, and are found for who left', async () => {
     const { models, nowMs } = stage.parts;
     const signing = { models, nowMs, equip: async () => {} };
-    const certificates = certificatesPort(stage.parts);
+    const certificates = certificatesService(stage.parts);
     const dora = 'dora@example.org';
     // As domain keys were made before they had a page of their own.
     for (const id of await inUse()) await certificates.assign({ id, to: domain }, stage.by('cli'));
@@ -99,6 +99,6 @@ describe('the keys of a mail domain', () => {
       assert.equal(keys[method], null);
     }
     assert.deepEqual(opening(), [3, 1]);
-    assert.equal((await certificatesPort(stage.parts).recoverable({ address: CAROL })).length, 4);
+    assert.equal((await certificatesService(stage.parts).recoverable({ address: CAROL })).length, 4);
   });
 });

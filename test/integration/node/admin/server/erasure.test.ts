@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { readErasureProof } from '#node/admin/audit/erasure-proof.ts';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import type { HeldEverywhere } from '#node/admin/features/mail/queue/queue-types.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import type { CertificatesPort } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { directoryPort } from '#node/admin/features/users/directory/directory-service.ts';
-import { erasurePort, finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
-import type { ErasurePort } from '#node/admin/features/users/erasure/erasure-types.ts';
-import { deputiesPort } from '#node/admin/features/users/users/delegates-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-types.ts';
+import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
+import { erasureService, finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
+import type { ErasureService } from '#node/admin/features/users/erasure/erasure-types.ts';
+import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
@@ -20,9 +20,9 @@ import { opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 let stage: RealParts;
-let parts: Parameters<typeof erasurePort>[0];
-let erasure: ErasurePort;
-let certificates: CertificatesPort;
+let parts: Parameters<typeof erasureService>[0];
+let erasure: ErasureService;
+let certificates: CertificatesService;
 /** No mail flows here: this stands for the queues. */
 let held: { sender: string; recipients: string[] }[] = [];
 
@@ -43,8 +43,8 @@ before(async () => {
     }),
   };
   parts = { ...stage.parts, queue, cluster: { view: async () => ({ mode: 'single' }) as ClusterView } };
-  erasure = erasurePort(parts);
-  certificates = certificatesPort(stage.parts);
+  erasure = erasureService(parts);
+  certificates = certificatesService(stage.parts);
 });
 after(() => stage?.stop());
 
@@ -70,13 +70,13 @@ describe('an erasure', () => {
     for (const address of [olga, 'otto@example.org'])
       await certificates.createKeys({ address, technology: 'openpgp' }, stage.by('cli'));
     const time = { fromMs: nowMs(), untilMs: nowMs() + 86_400_000, keepsMail: true, withPrivate: false };
-    await deputiesPort(parts).appoint(
+    await delegatesService(parts).appoint(
       { address: 'otto@example.org', deputy: olga, ...time },
       stage.by('cli'),
     );
     const bytes = Buffer.from(`mail,department\n${olga},HR\notto@example.org,Sales\n`);
     const file = { bytes, encoding: null, columns: [], list: '', isPartial: false, confirmed: true };
-    await directoryPort(parts as never).import(file, stage.by('cli'));
+    await directoryService(parts as never).import(file, stage.by('cli'));
     const { keyId, publicKey } = models.ownKeys.ofAddress(olga)[0]!.facts;
     const take = () =>
       keys.exportOpenPgp({
@@ -152,7 +152,7 @@ describe('an erasure', () => {
     assert.match(subject, /^import\//);
     const imported = () => parts.ledger.vault.names(`data-key/${subject}`);
     const away = Object.assign(new Error('gone'), { code: 'disconnected' });
-    const broken = erasurePort({
+    const broken = erasureService({
       ...parts,
       keys: { ...parts.keys, eraseDataKey: () => Promise.reject(away) },
     });
@@ -174,7 +174,7 @@ describe('an erasure', () => {
     await partnerCertificate(zoe);
     for (const id of ['anna', 'ben']) await stage.addOperator(id, 'user-operator');
     await stage.addOperator('root', 'administrator');
-    const approvals = approvalsPort(parts, ACCESS_RULES);
+    const approvals = approvalsService(parts, ACCESS_RULES);
     const acts = ['erase-person'] as const;
     await approvals.setPolicy({ acts }, stage.by('anna'));
     await assert.rejects(erase(zoe, 'anna'), { code: 'needs-consent' });

@@ -11,7 +11,7 @@ import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { passwordMatches } from '#node/admin/features/access/operators/password.ts';
-import { auditReader } from '#node/admin/features/audit/log/audit-service.ts';
+import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
@@ -50,7 +50,7 @@ describe('a new gateway', () => {
       payload: canonicalJson({ at: 1_000 + i, blob: 'A'.repeat(5_000) }),
     }));
     await ledger.append(drafts, 'any');
-    const audit = auditReader(ledger, new ReadModels());
+    const audit = auditService(ledger, new ReadModels());
     const ask = { before: null, limit: 10, search: '', actor: '', fromMs: null, toMs: null };
     const newest = await audit.events(ask);
     assert.equal(newest.rows[0]?.stream, 'person/p29@example.org');

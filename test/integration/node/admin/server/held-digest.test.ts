@@ -5,11 +5,11 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import {
-  type DigestParts,
-  digestLook,
-  digestPort,
+  type DigestDeps,
+  digestJob,
+  digestService,
 } from '#node/admin/features/mail/queue/quarantine-digest.ts';
-import { fittingRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
+import { filterHeldRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
@@ -28,12 +28,12 @@ describe('the daily mail about held mails', () => {
   let real: RealParts;
   let key: KeyObject;
   let rows: HeldRow[] = [];
-  const parts = (node: string): DigestParts => ({
+  const parts = (node: string): DigestDeps => ({
     ...real.parts,
     settings: { ...real.parts.settings, node },
     queue: {
       heldEverywhere: async (question) => {
-        const list = fittingRows(rows, question);
+        const list = filterHeldRows(rows, question);
         return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), partial: [], silent: [] };
       },
     },
@@ -62,16 +62,16 @@ describe('the daily mail about held mails', () => {
 
   it('goes to nobody outside', async () => {
     const strangers = { ...settings, to: ['eve@partner.example'] };
-    await assert.rejects(digestPort(real.parts).setDigest(strangers, real.by('cli')), /mail domains/);
+    await assert.rejects(digestService(real.parts).setDigest(strangers, real.by('cli')), /mail domains/);
   });
 
   it('is sent by one of two gateways, once a day, and not when nothing is held', async () => {
-    const gateways = ['gateway-1', 'gateway-2'].map((node) => digestLook(parts(node)));
+    const gateways = ['gateway-1', 'gateway-2'].map((node) => digestJob(parts(node)));
     const bothLook = (): Promise<unknown> => Promise.all(gateways.map((look) => look()));
     rows = [heldRow('anna@example.org')];
     await bothLook();
     assert.equal((await mails()).length, 0, 'off until it is set');
-    await digestPort(real.parts).setDigest(settings, real.by('cli'));
+    await digestService(real.parts).setDigest(settings, real.by('cli'));
     await bothLook();
     assert.equal((await mails()).length, 0, 'its time was over when it was set');
     real.advance(DAY_MS);

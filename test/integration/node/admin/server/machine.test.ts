@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { machineStream } from '#domain/admin/system/machine-events.ts';
-import { recordNotedActs } from '#node/admin/features/system/host/action-record.ts';
-import { actOnMachine } from '#node/admin/features/system/host/local-host.ts';
+import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
+import { runHostAction } from '#node/admin/features/system/host/local-host.ts';
 import { systemAlarms } from '#node/admin/features/system/host/system-alarms.ts';
-import { systemPort } from '#node/admin/features/system/host/system-service.ts';
-import { networkPort } from '#node/admin/features/system/network/network-service.ts';
+import { systemService } from '#node/admin/features/system/host/system-service.ts';
+import { networkService } from '#node/admin/features/system/network/network-service.ts';
 import { identityIn } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
 import type { NetworkKeeper } from '#node/host/network/network-port.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -65,7 +65,7 @@ describe('a machine', () => {
   it('is stopped while the log takes no changes, which gets who and why later, once', async () => {
     const { parts } = real;
     const append = () => Promise.reject(Object.assign(new Error('no majority'), { code: 'no-quorum' }));
-    await actOnMachine(
+    await runHostAction(
       { ...parts, ledger: { ...parts.ledger, append } },
       { act: 'run-level', level: 'stopped' },
       real.by('sam', 'wrong rule'),
@@ -74,7 +74,7 @@ describe('a machine', () => {
     const alarms = async (): Promise<string[]> =>
       (await systemAlarms(parts)(Date.now() + DAY_MS)).map(({ code }) => code);
     assert.deepEqual(await alarms(), ['gateway-stopped', 'acts-unrecorded']);
-    await Promise.all([recordNotedActs(parts), recordNotedActs(parts)]);
+    await Promise.all([recordPendingActions(parts), recordPendingActions(parts)]);
     const events = await parts.ledger.readStream(machineStream(parts.settings.node));
     assert.deepEqual(
       events.map(({ kind, actor, reason }) => [kind, actor, reason]),
@@ -85,7 +85,7 @@ describe('a machine', () => {
 
   it('says what to do where each process is a unit of its own', async () => {
     await assert.rejects(
-      actOnMachine(real.parts, { act: 'restart', process: 'send' }, real.by('sam')),
+      runHostAction(real.parts, { act: 'restart', process: 'send' }, real.by('sam')),
       /"sealgate run send"/,
     );
   });
@@ -93,7 +93,7 @@ describe('a machine', () => {
   it('is seen and drained from another gateway, which tells a refusal and a silence', async () => {
     const members = ['a', 'b', 'gone'].map((name) => ({ node: `id-${name}`, name, role: 'voter' }));
     // Two ports on one log; `peer` only carries their questions.
-    const gateway = (node: string): ReturnType<typeof systemPort> => {
+    const gateway = (node: string): ReturnType<typeof systemService> => {
       const layout = layoutOf(join(real.parts.layout.root, node));
       mkdirSync(layout.cluster, { recursive: true });
       writeFileSync(layout.clusterFile, '');
@@ -107,7 +107,7 @@ describe('a machine', () => {
         cluster,
         others: { waiting },
       };
-      return systemPort(parts, { status: async () => healthy });
+      return systemService(parts, { status: async () => healthy });
     };
     const [a, b] = [gateway('a'), gateway('b')];
     const drain = { act: 'run-level', level: 'draining' } as const;
@@ -143,7 +143,7 @@ describe('a machine', () => {
       state: async () => ({ interfaces: [{ ...link, given: [] }] }),
     } as unknown as NetworkKeeper;
     const listeners = parts.settings.receive.listeners.map((one) => ({ ...one, address: '192.0.2.10' }));
-    const port = networkPort(
+    const port = networkService(
       { ...parts, settings: { ...parts.settings, receive: { ...parts.settings.receive, listeners } } },
       keeper,
     );

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import { ZipFile } from 'yazl';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
-import { importsPort } from '#node/admin/features/pki/imports/imports-service.ts';
-import type { ImportJob, ImportsPort } from '#node/admin/features/pki/imports/imports-types.ts';
+import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
+import type { ImportJob, ImportsService } from '#node/admin/features/pki/imports/imports-types.ts';
 import { filesInZip } from '#node/admin/features/pki/imports/zip-entries.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
@@ -17,10 +17,10 @@ import { make } from '../../../../support/node/formats/crypto/x509/made-certific
 
 const DAY = 86_400_000;
 let stage: RealParts;
-let imports: ImportsPort;
+let imports: ImportsService;
 before(async () => {
   stage = await realParts();
-  imports = importsPort(stage.parts);
+  imports = importsService(stage.parts);
 });
 after(() => stage?.stop());
 
@@ -103,7 +103,7 @@ describe('a mass import', () => {
     journal.add(0, [{ ...entry, file: 'first@resumed.example.cer', name: 'as told before' }]);
     journal.add(3, [{ ...entry, file: 'broken.cer', name: 'broken', outcome: 'refused' }]);
     appendFileSync(join(folder, `${journal.file}.jsonl`), '{"at":1,"entr'); // A crash cut it off.
-    const restarted = importsPort(stage.parts);
+    const restarted = importsService(stage.parts);
     assert.deepEqual(
       (await restarted.unfinished()).map((one) => [one.fileName, one.files]),
       [['all.zip', 2]],
@@ -116,12 +116,12 @@ describe('a mass import', () => {
 
   it('breaks off in words where its journal cannot be written, and the next one runs', async () => {
     const bytes = await zip({ 'nils.cer': partner('nils@partner.example') });
-    const port = importsPort({ ...stage.parts, layout: { ...stage.parts.layout, web: '/dev/null' } });
+    const port = importsService({ ...stage.parts, layout: { ...stage.parts.layout, web: '/dev/null' } });
     for (const _ of [1, 2]) assert.match((await run(bytes, '', port)).entries[0]?.note ?? '', /broke off/);
   });
 
   it('opens each private key with its own password of the table', async () => {
-    const certificates = certificatesPort(stage.parts);
+    const certificates = certificatesService(stage.parts);
     const files: Record<string, Uint8Array> = {};
     for (const name of ['dora', 'emil']) {
       const address = `${name}@example.org`;

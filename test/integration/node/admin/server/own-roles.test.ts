@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
-import { operatorsPort } from '#node/admin/features/access/operators/operators-service.ts';
-import { rolesPort } from '#node/admin/features/access/roles/roles-service.ts';
+import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
 import { ACCESS_RULES, ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { PERMISSIONS, rolesOf } from '#node/admin/server/api/access-rules.ts';
 import { MATRIX_FILE, roleMatrix } from '../../../../support/docs/role-matrix.ts';
@@ -72,7 +72,7 @@ describe('a custom role', () => {
   after(() => stage?.stop());
 
   it('gives and takes with its permissions, within the organisation, and stays while somebody has it', async () => {
-    const [roles, operators] = [rolesPort(stage.parts), operatorsPort(stage.parts)];
+    const [roles, operators] = [rolesService(stage.parts), operatorsService(stage.parts)];
     const by = () => stage.by('cli');
     const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, by());
     const may = async (...asked: string[]) => {

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { organisationsPort } from '#node/admin/features/access/organisations/organisations-service.ts';
-import { scopedReach } from '#node/admin/features/access/organisations/scoped-services.ts';
-import { type Folding, KeptFolds } from '#node/admin/features/audit/log/fold-cache.ts';
-import { pastSources } from '#node/admin/features/audit/log/past-deps.ts';
-import { pastPort } from '#node/admin/features/audit/log/past-service.ts';
-import type { PastReach } from '#node/admin/features/audit/log/past-types.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
+import { FoldCache, type Folding } from '#node/admin/features/audit/log/fold-cache.ts';
+import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
+import { pastService } from '#node/admin/features/audit/log/past-service.ts';
+import type { PastView } from '#node/admin/features/audit/log/past-types.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
-import type { AdminPorts } from '#node/admin/server/api/context.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import { procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
 import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
@@ -61,31 +61,34 @@ describe('procedures at a past moment', () => {
 
 describe('the ports of a past moment', () => {
   let real: RealParts;
-  let past: ReturnType<typeof pastPort>;
+  let past: ReturnType<typeof pastService>;
   let position: string;
   before(async () => {
     real = await realParts();
     const { parts, by } = real;
     const present = { ...parts, validate: validationHere(parts.nowMs) };
-    past = pastPort(parts, (models, atMs) => {
-      const then = pastSources(present, models, atMs);
+    past = pastService(parts, (models, atMs) => {
+      const then = pastDeps(present, models, atMs);
       const judge = certificateJudge(models, then.validate, then.nowMs);
-      const ports: AdminPorts = {
+      const ports: AdminServices = {
         ...demoPorts(demoState()),
-        people: peoplePort(then),
-        certificates: certificatesPort({ ...then, judge }),
+        people: usersService(then),
+        certificates: certificatesService({ ...then, judge }),
       };
       return {
-        ports,
-        trace: {} as PastReach['trace'],
-        within: scopedReach({ ports }, then, async () => []),
+        services: ports,
+        trace: {} as PastView['trace'],
+        within: scopedServices({ services: ports }, then, async () => []),
         stop: async () => {},
       };
     });
-    for (const name of ['town', 'county']) await organisationsPort(parts).add({ name }, by('cli'));
-    await organisationsPort(parts).giveDomain({ domain: 'example.org', organisation: 'town' }, by('cli'));
-    await peoplePort(parts).enroll({ address: 'dora@example.org', name: 'Dora' }, by('cli'));
-    await certificatesPort(parts).createKeys({ address: 'dora@example.org', technology: 'smime' }, by('cli'));
+    for (const name of ['town', 'county']) await organisationsService(parts).add({ name }, by('cli'));
+    await organisationsService(parts).giveDomain({ domain: 'example.org', organisation: 'town' }, by('cli'));
+    await usersService(parts).enroll({ address: 'dora@example.org', name: 'Dora' }, by('cli'));
+    await certificatesService(parts).createKeys(
+      { address: 'dora@example.org', technology: 'smime' },
+      by('cli'),
+    );
     position = String(parts.models.position);
   });
   after(async () => {
@@ -96,7 +99,7 @@ describe('the ports of a past moment', () => {
   it('judge certificates by the clock of that moment', async () => {
     real.advance(40 * YEAR_MS);
     const usable = (at: string) =>
-      past.visit(at, null, async ({ ports }) => {
+      past.visit(at, null, async ({ services: ports }) => {
         const { rows } = await ports.certificates.list({ ...ALL, kind: 'own', technology: 'smime' });
         return [...new Set(rows.map((row) => row.usable))];
       });
@@ -107,7 +110,7 @@ describe('the ports of a past moment', () => {
 
   it('can neither write nor use a key, whatever they are asked', async () => {
     const head = (await real.parts.ledger.head()).position;
-    await past.visit(position, null, async ({ ports }) => {
+    await past.visit(position, null, async ({ services: ports }) => {
       await assert.rejects(ports.people.addDomain({ domain: 'late.example' }, real.by('cli')), {
         code: 'only-now',
       });
@@ -121,9 +124,9 @@ describe('the ports of a past moment', () => {
 
   it('show an organisation what was its own then and is its own today', async () => {
     const seenBy = (name: string) =>
-      past.visit(position, name, async ({ ports }) => (await ports.people.list(ALL)).total);
+      past.visit(position, name, async ({ services: ports }) => (await ports.people.list(ALL)).total);
     assert.deepEqual([await seenBy('town'), await seenBy('county')], [1, 0]);
-    await organisationsPort(real.parts).giveDomain(
+    await organisationsService(real.parts).giveDomain(
       { domain: 'example.org', organisation: 'county' },
       real.by('cli'),
     );
@@ -147,7 +150,7 @@ describe('folds that are kept', () => {
 
   it('are few: the one that was used longest ago goes, and never one that is in use', async () => {
     const { happened, fold } = counted();
-    const folds = new KeptFolds<string>(2);
+    const folds = new FoldCache<string>(2);
     const held = Promise.withResolvers<void>();
     const first = folds.use('a', fold('a'), () => held.promise);
     for (const name of ['b', 'b', 'c']) await folds.use(name, fold(name), async () => {});
@@ -163,7 +166,7 @@ describe('folds that are kept', () => {
 
   it('tell how far a long one is, and try one that failed again', async () => {
     const { fold } = counted();
-    const folds = new KeptFolds<string>(1);
+    const folds = new FoldCache<string>(1);
     await assert.rejects(
       folds.use(
         'a',

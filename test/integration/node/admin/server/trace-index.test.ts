@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pino from 'pino';
-import { idOf, traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { buildTrace, idOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import {
   foundByTerms,
-  type TraceFinds,
+  type TraceMatches,
   type TraceSearch,
 } from '#node/admin/features/mail/messages/trace-search.ts';
 import { LEFT_AS, type LeftAs, termOf } from '#node/admin/features/mail/messages/trace-terms.ts';
@@ -48,7 +48,7 @@ describe('the trace index', () => {
     const seen: string[] = [];
     let before: string | null = null;
     do {
-      const page: TraceFinds = await index.find({ ...ALL, ...over, before });
+      const page: TraceMatches = await index.find({ ...ALL, ...over, before });
       seen.push(...page.moments.map(idOf));
       before = page.next;
     } while (before !== null);
@@ -56,7 +56,7 @@ describe('the trace index', () => {
   }
   const storyOf = async (spoolId: string): Promise<MailTrace | null> => {
     const [known] = await index.parts([spoolId]);
-    return known ? traceOf(spoolId, known.parts) : null;
+    return known ? buildTrace(spoolId, known.parts) : null;
   };
 
   it('lists mails newest first, a page at a time', async () => {

@@ -1,11 +1,11 @@
 /** Two web servers on one real log and one real `keys`, each with read models and an outbox of its own, as in a cluster. */
 import { join } from 'node:path';
 import type { Role } from '#domain/admin/operators/role.ts';
-import { operatorsPort } from '#node/admin/features/access/operators/operators-service.ts';
+import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import { hashPassword } from '#node/admin/features/access/operators/password.ts';
-import { sessionOutbox, shelfIn } from '#node/admin/features/access/operators/session-outbox.ts';
+import { outboxFile, sessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { catchUp } from '#node/admin/features/access/operators/sign-in-deps.ts';
-import { signInPort } from '#node/admin/features/access/operators/sign-in-service.ts';
+import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -25,9 +25,9 @@ export async function twoManagements() {
     const ledger = { append, readStream, head, status: async () => ({ writable: log.isWritable }) };
     const fetch = { exchange: () => Promise.reject(new Error('no provider here')) };
     const own = { ...real.parts, models, feed, ledger, fetch, nowMs: () => clock.nowMs };
-    const parts = { ...own, outbox: sessionOutbox(own, shelfIn(layoutOf(join(own.layout.root, name)))) };
-    const operators = operatorsPort({ ...real.parts, models, feed });
-    const port = signInPort(parts, operators);
+    const parts = { ...own, outbox: sessionOutbox(own, outboxFile(layoutOf(join(own.layout.root, name)))) };
+    const operators = operatorsService({ ...real.parts, models, feed });
+    const port = signInService(parts, operators);
     const web = await runningWeb({ signIn: parts, realPorts: { operators, signIn: port } });
     async function stop(): Promise<void> {
       await web.dispose();

@@ -1,8 +1,8 @@
 /** Lists of people as spreadsheets and directories write them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { peopleIn } from '#node/admin/features/users/users/user-list.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { parseUserList } from '#node/admin/features/users/users/user-list.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const two = [
@@ -25,14 +25,17 @@ describe('a list of people', () => {
     ],
   ] as const) {
     it(`is read from ${what}, in every encoding that a file marks`, () => {
-      assert.deepEqual(peopleIn(Buffer.from(text)), two);
-      assert.deepEqual(peopleIn(Buffer.from(`\ufeff${text}`)), two);
-      assert.deepEqual(peopleIn(Buffer.from(`\ufeff${text}`, 'utf16le')), two);
-      assert.throws(() => peopleIn(Buffer.from(text.replace('Roe', 'Rö'), 'latin1')), /line \d|mail address/);
+      assert.deepEqual(parseUserList(Buffer.from(text)), two);
+      assert.deepEqual(parseUserList(Buffer.from(`\ufeff${text}`)), two);
+      assert.deepEqual(parseUserList(Buffer.from(`\ufeff${text}`, 'utf16le')), two);
+      assert.throws(
+        () => parseUserList(Buffer.from(text.replace('Roe', 'Rö'), 'latin1')),
+        /line \d|mail address/,
+      );
     });
   }
   it('is refused when nobody is in it', () => {
-    assert.throws(() => peopleIn(Buffer.from('a,b\n1,2\n')), /no mail address/);
+    assert.throws(() => parseUserList(Buffer.from('a,b\n1,2\n')), /no mail address/);
   });
 });
 
@@ -43,7 +46,7 @@ describe('everybody in a list', () => {
   });
   after(() => stage?.stop());
   it('is enrolled once; who cannot be does not stop the others', async () => {
-    const people = peoplePort({ ...stage.parts });
+    const people = usersService({ ...stage.parts });
     const bytes = Buffer.from('mail;name\njo@example.org;Jo\neve@elsewhere.example;Eve\nno address;X\n');
     const outcomes = async () => (await people.enrollList({ bytes }, stage.by('anna'))).map((e) => e.outcome);
     assert.deepEqual(await outcomes(), ['enrolled', 'refused', 'refused']);

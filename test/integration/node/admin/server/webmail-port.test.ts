@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { webmailPort } from '#node/admin/features/partners/webmail/webmail-service.ts';
-import type { WebmailPort } from '#node/admin/features/partners/webmail/webmail-types.ts';
-import { metaOf, seen } from '#node/admin/server/api/service-deps.ts';
+import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
+import type { WebmailService } from '#node/admin/features/partners/webmail/webmail-types.ts';
+import { awaitReadModels, metaOf } from '#node/admin/server/api/service-deps.ts';
 import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
@@ -20,7 +20,7 @@ const TOKEN = writeToken({
 
 describe('webmail in the management', () => {
   let real: RealParts;
-  let port: WebmailPort;
+  let port: WebmailService;
   before(async () => {
     real = await realParts();
     const traces = {
@@ -28,11 +28,11 @@ describe('webmail in the management', () => {
       flow: async () => ({ stepMs: 0, rows: [], silent: [] }),
       get: async () => ({ mail: null, silent: [] }),
     };
-    port = webmailPort({ ...real.parts, traces });
+    port = webmailService({ ...real.parts, traces });
     const { parts, by } = real;
     const mail = { spoolId: 'gw.1.a', sender: 'anna@example.org', invitedUntil: null };
     await openAccount(parts, mia, parts.models.pdf.policy, mail, metaOf(by('anna', 'first mail')));
-    await seen(parts);
+    await awaitReadModels(parts);
   });
   after(() => real.stop());
 

@@ -4,20 +4,20 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { authoritiesPort } from '#node/admin/features/pki/authorities/authorities-service.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const DAY = 86_400_000;
 const PASSWORD = 'a password for the safe';
 let stage: RealParts;
-let certificates: ReturnType<typeof certificatesPort>;
-let authorities: ReturnType<typeof authoritiesPort>;
+let certificates: ReturnType<typeof certificatesService>;
+let authorities: ReturnType<typeof authoritiesService>;
 before(async () => {
   stage = await realParts();
-  certificates = certificatesPort(stage.parts);
-  authorities = authoritiesPort(stage.parts as never); // Consent, which nobody demands here, has parts of its own.
+  certificates = certificatesService(stage.parts);
+  authorities = authoritiesService(stage.parts as never); // Consent, which nobody demands here, has parts of its own.
   await stage.parts.authority.ensure({ ...stage.by('cli'), reason: '' });
 });
 after(() => stage?.stop());

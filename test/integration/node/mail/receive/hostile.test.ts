@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { lastRefused } from '#node/admin/features/mail/connection-rules/receive-journal.ts';
+import { recentRejections } from '#node/admin/features/mail/connection-rules/receive-journal.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
   type RunningReceive,
@@ -235,7 +235,8 @@ describe('limits of connections', () => {
     await talk.expect('554 5.7.1');
     await talk.expectClosed();
     await until(
-      () => lastRefused(gateway.layout.trace).some(({ rule }) => rule?.includes('peers of this listener')),
+      () =>
+        recentRejections(gateway.layout.trace).some(({ rule }) => rule?.includes('peers of this listener')),
       WAIT_MS,
       () => 'the operator is not told why',
     );

@@ -1,7 +1,7 @@
 /** Channels and history of alarms in memory, for the tests of the page. */
-import type { AlarmsPort, ChannelRow } from '#node/admin/features/monitoring/alerts/alerts-types.ts';
+import type { AlertsService, ChannelRow } from '#node/admin/features/monitoring/alerts/alerts-types.ts';
 
-export function demoAlarms(nowMs: number): AlarmsPort {
+export function demoAlarms(nowMs: number): AlertsService {
   const failure = { sinceMs: nowMs - 600_000, lastMs: nowMs, problem: 'status 503' };
   let channels: ChannelRow[] = [
     { name: 'chat', kind: 'webhook', target: 'https://chat.example', least: 'red', sentAtMs: null, failure },

@@ -1,7 +1,7 @@
 /** Our own authorities in memory, for the tests of the management itself. */
 
 import type {
-  AuthoritiesPort,
+  AuthoritiesService,
   AuthorityRow,
   UndecidedAuthority,
   WaitingRequest,
@@ -28,7 +28,7 @@ function authority(nowMs: number, change: Partial<AuthorityRow>): AuthorityRow {
   };
 }
 
-export function demoAuthorities(perform: (name: string, by: Actor) => void): AuthoritiesPort {
+export function demoAuthorities(perform: (name: string, by: Actor) => void): AuthoritiesService {
   const nowMs = Date.now();
   const below = (purpose: 'people' | 'servers', name: string, number: number): AuthorityRow =>
     authority(nowMs, {

@@ -1,12 +1,12 @@
 /** Backups for the management's own tests, kept in memory: none are planned at first, and each one that is begun is tested. */
 
-import type { BackupPlanRow, BackupPort } from '#node/admin/features/system/backup/backup-types.ts';
+import type { BackupPlanRow, BackupService } from '#node/admin/features/system/backup/backup-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { NamedRun } from '#projections/backups.ts';
 
 const DAY_MS = 86_400_000;
 
-export function demoBackups(nowMs: number, done: (name: string, by: Actor) => void): BackupPort {
+export function demoBackups(nowMs: number, done: (name: string, by: Actor) => void): BackupService {
   let plan: BackupPlanRow | null = null;
   const runs: NamedRun[] = [];
   const sizeBytes = 48_200_000;

@@ -1,7 +1,7 @@
 /** Decisions of before, as the pages show them: one that was made again, and a draft that changes some. */
 import { describeReasons, methodName, reason } from '#domain/policy/reasons.ts';
 import type {
-  DecisionsPort,
+  DecisionsService,
   DraftComparison,
   Replay,
 } from '#node/admin/features/policy/decisions/decisions-types.ts';
@@ -84,7 +84,7 @@ const comparison: DraftComparison = {
   keptDays: 30,
 };
 
-export const demoDecisions: DecisionsPort = {
+export const demoDecisions: DecisionsService = {
   replay: async () => replay,
   compare: async () => comparison,
 };

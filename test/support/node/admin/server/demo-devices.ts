@@ -1,11 +1,11 @@
 /** Devices for the tests of the management: a scanner that signs in, and a relay with a certificate. */
 import { deviceSettingsSchema } from '#domain/mail/devices/device-settings.ts';
-import type { DeviceRow, DevicesPort } from '#node/admin/features/mail/devices/devices-types.ts';
+import type { DeviceRow, DevicesService } from '#node/admin/features/mail/devices/devices-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const DAY = 86_400_000;
 
-export function demoDevices(done: (name: string, by: Actor) => void): DevicesPort {
+export function demoDevices(done: (name: string, by: Actor) => void): DevicesService {
   const rows = new Map<string, DeviceRow>();
   const put = (name: string, over: Partial<DeviceRow>): void => {
     const empty = { name, isOn: true, passwords: [], certificates: [], last: null };

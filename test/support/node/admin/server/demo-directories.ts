@@ -8,7 +8,7 @@ import {
 } from '#domain/users/directories.ts';
 import type { ImportPreview } from '#node/admin/features/users/directory/directory-types.ts';
 import type {
-  DirectoriesPort,
+  DirectoriesService,
   SyncPreview,
 } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { isStale } from '#node/admin/features/users/directory-sync/directory-problems.ts';
@@ -29,7 +29,7 @@ const people: ImportPreview = {
   ...{ problems: none, withoutAddress: 0, idleRules: [], circles: [] },
 };
 
-export function demoDirectories(done: (name: string, by: Actor) => void): DirectoriesPort {
+export function demoDirectories(done: (name: string, by: Actor) => void): DirectoriesService {
   const rows = new DirectoriesProjection();
   const record = (command: DirectoriesCommand): void => {
     const decision = directoriesDecider.decide(command, rows.save());

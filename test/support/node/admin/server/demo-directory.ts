@@ -1,9 +1,9 @@
 /** A directory of people for the management's own tests: the real one, without a log. */
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
-import type { DirectoryPort } from '#node/admin/features/users/directory/directory-types.ts';
+import type { DirectoryService } from '#node/admin/features/users/directory/directory-types.ts';
 import { planImport } from '#node/admin/features/users/directory/plan-import.ts';
-import { personView } from '#node/admin/features/users/directory/user-view.ts';
+import { userView } from '#node/admin/features/users/directory/user-view.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
@@ -25,7 +25,7 @@ const LACKING = {
   refused: NOBODY,
 };
 
-export function demoDirectory(done: (name: string, by: Actor) => void): DirectoryPort {
+export function demoDirectory(done: (name: string, by: Actor) => void): DirectoryService {
   const directory = new DirectoryProjection();
   const models = { directory, directories: new DirectoriesProjection(), policy: new PolicyProjection() };
   let limit: number | null = null;
@@ -42,7 +42,7 @@ export function demoDirectory(done: (name: string, by: Actor) => void): Director
       });
     }
   };
-  const take: DirectoryPort['import'] = async (request, by) => {
+  const take: DirectoryService['import'] = async (request, by) => {
     const { change, version, preview } = planImport(models, request);
     const { list, kind, size } = preview;
     const set = [...change.added, ...change.changed];
@@ -81,7 +81,7 @@ export function demoDirectory(done: (name: string, by: Actor) => void): Director
     }),
     names: async () => directory.names(),
     about: async ({ address }) => directory.about([address]),
-    person: async ({ address }) => personView(models, [address], directory.about([address]), []),
+    person: async ({ address }) => userView(models, [address], directory.about([address]), []),
     read: async () => ({
       file: Buffer.from(`${STAFF}dora@example.org;Sales;Sales team\n`),
       notAsked: ['dc2.example.org'],

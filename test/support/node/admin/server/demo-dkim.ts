@@ -1,11 +1,11 @@
 /** DKIM keys of one mail domain for the management's own tests, kept in memory. */
 import type { MailChecks } from '#domain/mail/dkim/mail-checks.ts';
-import type { DkimKeysRow, DkimPort } from '#node/admin/features/mail/dkim/dkim-types.ts';
+import type { DkimKeysRow, DkimService } from '#node/admin/features/mail/dkim/dkim-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const DAY = 86_400_000;
 
-export function demoDkim(nowMs: number, done: (name: string, by: Actor) => void): DkimPort {
+export function demoDkim(nowMs: number, done: (name: string, by: Actor) => void): DkimService {
   const row = (name: string, status: DkimKeysRow['status'], sinceMs: number): DkimKeysRow => ({
     name,
     status,

@@ -3,12 +3,12 @@ import { stringify } from 'yaml';
 import { type ConnectionRule, readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
 import { limitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import type { DoorPort } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import type { ConnectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
-export function demoDoor(nowMs: number, done: (name: string, by: Actor) => void): DoorPort {
+export function demoDoor(nowMs: number, done: (name: string, by: Actor) => void): ConnectionRulesService {
   let rules: readonly ConnectionRule[] = [
     {
       name: 'Scanner in the hall',

@@ -2,9 +2,9 @@
 import { Readable } from 'node:stream';
 import type { ErasureRow } from '#node/admin/features/users/erasure/erasure-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { AdminPorts } from '#node/admin/server/api/context.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
 
-type Ports = Pick<AdminPorts, 'erasure' | 'logExport' | 'checkpointStamps' | 'disclose'>;
+type Ports = Pick<AdminServices, 'erasure' | 'logExport' | 'checkpointStamps' | 'disclose'>;
 
 export function demoErasure(nowMs: number, done: (name: string, by: Actor) => void): Ports {
   const rows: ErasureRow[] = [

@@ -1,6 +1,6 @@
 /** A mass import that is through at once, for the management's own tests. */
 
-import type { ImportsPort, JobEntry } from '#node/admin/features/pki/imports/imports-types.ts';
+import type { ImportsService, JobEntry } from '#node/admin/features/pki/imports/imports-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const entry = (change: Partial<JobEntry>): JobEntry => ({
@@ -20,7 +20,7 @@ const entry = (change: Partial<JobEntry>): JobEntry => ({
   ...change,
 });
 
-export function demoImports(done: (name: string, by: Actor) => void): ImportsPort {
+export function demoImports(done: (name: string, by: Actor) => void): ImportsService {
   let receivedBytes = 0;
   const refused = { file: 'old/otto.p12', name: 'old/otto.p12', outcome: 'refused' } as const;
   let isLook = false;

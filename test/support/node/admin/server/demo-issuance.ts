@@ -1,13 +1,13 @@
 /** Profiles and a mass re-issue in memory, for the tests of the management itself. */
 
 import type {
-  IssuancePort,
+  IssuanceService,
   ProfileRow,
   ReissueProgress,
 } from '#node/admin/features/pki/authorities/issuance-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
-export function demoIssuance(perform: (name: string, by: Actor) => void): IssuancePort {
+export function demoIssuance(perform: (name: string, by: Actor) => void): IssuanceService {
   let profiles: ProfileRow[] = [];
   let progress: ReissueProgress | null = null;
   const becomes = (name: string, by: Actor, change: Partial<ReissueProgress>): void => {

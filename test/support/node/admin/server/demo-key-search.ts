@@ -1,11 +1,11 @@
 /** Key servers for the tests of the management: one directory that knows everybody, one server that is silent. */
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
-import type { KeySearchPort } from '#node/admin/features/pki/key-search/key-search-types.ts';
+import type { KeySearchService } from '#node/admin/features/pki/key-search/key-search-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const DAY = 86_400_000;
 
-export function demoKeySearch(done: (name: string, by: Actor) => void): KeySearchPort {
+export function demoKeySearch(done: (name: string, by: Actor) => void): KeySearchService {
   let search = keySearchSchema.parse({
     sources: [
       {

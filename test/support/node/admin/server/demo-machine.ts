@@ -4,14 +4,14 @@ import type { MachineState } from '#node/admin/features/system/host/system-types
 import type { NetworkView } from '#node/admin/features/system/network/network-types.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { AdminPorts } from '#node/admin/server/api/context.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
 
 const DAY_MS = 86_400_000;
 const TRIAL = '6f1c2a52-0000-4000-8000-000000000001';
 
 type Done = (name: string, by: Actor) => void;
 
-function demoSystem(nowMs: number, done: Done): AdminPorts['system'] {
+function demoSystem(nowMs: number, done: Done): AdminServices['system'] {
   const names = ['ledger', 'keys', 'send', 'protect', 'web', 'receive'] as const;
   let state: MachineState = {
     ...{
@@ -43,7 +43,7 @@ function demoSystem(nowMs: number, done: Done): AdminPorts['system'] {
   };
 }
 
-function demoServers(nowMs: number, done: Done): AdminPorts['serverCertificates'] {
+function demoServers(nowMs: number, done: Done): AdminServices['serverCertificates'] {
   const certificate = {
     names: ['gateway.example.org'],
     issuer: 'O=Trust Ltd, CN=Server CA 3',
@@ -83,7 +83,7 @@ function demoServers(nowMs: number, done: Done): AdminPorts['serverCertificates'
   };
 }
 
-function demoNetwork(done: Done): AdminPorts['network'] {
+function demoNetwork(done: Done): AdminServices['network'] {
   const link = { mac: '52:54:00:12:34:56', isUp: true, dhcp: false, given: [], fixedBy: null };
   let view: NetworkView = {
     state: {
@@ -121,7 +121,7 @@ function demoNetwork(done: Done): AdminPorts['network'] {
 export const demoMachine = (
   nowMs: number,
   done: Done,
-): Pick<AdminPorts, 'system' | 'serverCertificates' | 'network'> => ({
+): Pick<AdminServices, 'system' | 'serverCertificates' | 'network'> => ({
   system: demoSystem(nowMs, done),
   serverCertificates: demoServers(nowMs, done),
   network: demoNetwork(done),

@@ -1,13 +1,13 @@
 /** PDF mail for the management's own tests: one pair, kept in memory. */
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
-import type { PdfAdminPort, PdfPairDetail } from '#node/admin/features/partners/pdf/pdf-types.ts';
+import type { PdfPairDetail, PdfService } from '#node/admin/features/partners/pdf/pdf-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { templatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 
 const DAY = 86_400_000;
 
-export function demoPdf(nowMs: number, done: (name: string, by: Actor) => void): PdfAdminPort {
+export function demoPdf(nowMs: number, done: (name: string, by: Actor) => void): PdfService {
   const pair: PdfPairDetail = {
     sender: 'anna@example.org',
     recipient: 'petra@partner.example',

@@ -7,23 +7,23 @@ import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { OperatorRow } from '#node/admin/features/access/operators/operators-types.ts';
-import type { SessionParts } from '#node/admin/features/access/operators/sessions.ts';
-import { signInPort } from '#node/admin/features/access/operators/sign-in-service.ts';
+import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
+import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-types.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { MailboxMail } from '#node/admin/features/mail/demo/mailbox-types.ts';
-import type { AskGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { queuedPlace, waitingPage } from '#node/admin/features/mail/queue/pagination.ts';
-import { fittingRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
+import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { pageAfterCursor, queuedCursor } from '#node/admin/features/mail/queue/pagination.ts';
+import { filterHeldRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
 import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { CertificateDetail } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { KeyHomeRow } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-types.ts';
 import type { DeputyRow } from '#node/admin/features/users/users/delegates-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AdminPorts } from '#node/admin/server/api/context.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { replacementPlan, replacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';
@@ -66,7 +66,7 @@ type Credential = OperatorRow & { passwordHash: string };
 export interface DemoState {
   readonly status: GatewayStatus;
   readonly operators: Map<string, Credential>;
-  readonly signIn: SessionParts;
+  readonly signIn: SessionDeps;
   readonly certificates: Map<string, CertificateDetail>;
   readonly approvals: DemoApprovals;
   readonly people: Map<string, { name: string; enrolled: boolean }>;
@@ -78,10 +78,10 @@ export interface DemoState {
   readonly mailbox: MailboxMail[];
   cluster: ClusterStatus;
   upgrade: UpgradeRow | null;
-  keyHome: KeyHomeRow;
+  keyHome: MasterKeyStatus;
   replacing: (Replacement & { readonly reason: string }) | null;
   /** Instead of this gateway alone. */
-  askTraces: AskGateways | null;
+  askTraces: QueryGateways | null;
   drain: DrainState;
   readonly commands: { name: string; by: Actor }[];
   published: RuleBook;
@@ -372,7 +372,7 @@ function brought(state: DemoState): DemoState {
   return state;
 }
 
-export function demoPorts(state: DemoState): AdminPorts {
+export function demoPorts(state: DemoState): AdminServices {
   const done = (name: string, by: Actor): void => void state.commands.push({ name, by });
   const known = <T>(value: T | undefined): T => {
     if (value === undefined) throw new AdminRefusal('unknown', 'no such thing');
@@ -392,7 +392,7 @@ export function demoPorts(state: DemoState): AdminPorts {
   return {
     status: { status: async () => state.status },
     webmail: demoWebmail(NOW, done),
-    keyHome: {
+    masterKey: {
       status: async () => state.keyHome,
       async move({ to }, by) {
         done(`move the cluster key: ${to}`, by);
@@ -510,14 +510,14 @@ export function demoPorts(state: DemoState): AdminPorts {
     ...demoErasure(NOW, done),
     backups: demoBackups(NOW, done),
     dkim: demoDkim(NOW, done),
-    door: demoDoor(NOW, done),
+    connectionRules: demoDoor(NOW, done),
     ...demoSetup(),
     queue: {
       list: async () => state.queue.map((row) => ({ ...row, waiting: row.recipients })),
       queuedEverywhere: async (question) => ({
-        ...waitingPage(
+        ...pageAfterCursor(
           state.queue.map((row) => ({ ...row, waiting: row.recipients, gateway: '' })),
-          queuedPlace,
+          queuedCursor,
           question,
         ),
         total: state.queue.length,
@@ -533,7 +533,7 @@ export function demoPorts(state: DemoState): AdminPorts {
       actOnDomain: async () => ({ messages: { done: 1 }, unconfirmed: [], silent: [] }),
       held: async () => state.held,
       heldEverywhere: async (question) => {
-        const list = fittingRows(state.held, question);
+        const list = filterHeldRows(state.held, question);
         return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), silent: [], partial: [] };
       },
       outline: async () => demoOutline,
@@ -826,7 +826,7 @@ export function demoPorts(state: DemoState): AdminPorts {
         })),
     },
     get signIn() {
-      return signInPort(state.signIn, this.operators);
+      return signInService(state.signIn, this.operators);
     },
     operators: {
       list: async () => [...state.operators.values()].map(({ passwordHash: _, ...row }) => row),

@@ -2,13 +2,13 @@
 
 import { entriesOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AdminPorts } from '#node/admin/server/api/context.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
 
 const notHere = async (): Promise<never> => {
   throw new AdminRefusal('unavailable', 'It needs a real gateway.');
 };
 
-export const demoSetup = (): Pick<AdminPorts, 'settings' | 'setup'> => ({
+export const demoSetup = (): Pick<AdminServices, 'settings' | 'setup'> => ({
   settings: {
     state: async () => ({
       ...{ node: 'gateway-1', file: '/etc/sealgate/sealgate.yaml', isWritable: true, problem: null },

@@ -6,19 +6,19 @@ import { randomBytes } from 'node:crypto';
 import pino from 'pino';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { sessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
-import type { SessionParts } from '#node/admin/features/access/operators/sessions.ts';
-import type { SignInParts } from '#node/admin/features/access/operators/sign-in-deps.ts';
+import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
+import type { SignInDeps } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { SignInProjection } from '#projections/sign-in.ts';
 
-export function demoSignIn(nowMs: () => number): SessionParts {
+export function demoSignIn(nowMs: () => number): SessionDeps {
   const signIn = new SignInProjection();
   const events: StoredEvent[] = [];
   const sealed = new Map<string, Uint8Array>();
   const head = async () => ({ position: BigInt(events.length), hash: new Uint8Array() });
-  const parts: SignInParts = {
+  const parts: SignInDeps = {
     ledger: {
       head,
       status: async () => ({ writable: true }),

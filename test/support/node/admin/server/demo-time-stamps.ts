@@ -2,11 +2,11 @@
 
 import type {
   TimeStampServerRow,
-  TimeStampsPort,
+  TimeStampsService,
 } from '#node/admin/features/pki/time-stamps/time-stamps-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
-export function demoTimeStamps(nowMs: number, done: (name: string, by: Actor) => void): TimeStampsPort {
+export function demoTimeStamps(nowMs: number, done: (name: string, by: Actor) => void): TimeStampsService {
   const rows = new Map<string, TimeStampServerRow>();
   const add = (url: string, user: string | null, policy: string | null): void => {
     const authority = { name: 'CN=Time Root, O=Time Ltd', fingerprint: 'ab'.repeat(32), notAfterMs: nowMs };

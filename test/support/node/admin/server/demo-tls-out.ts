@@ -1,7 +1,7 @@
 /** TLS on the way out for the tests of all pages: one domain that is proven, and one that has failed. */
-import type { TlsOutPort } from '#node/admin/features/mail/tls-out/tls-out-types.ts';
+import type { TlsOutService } from '#node/admin/features/mail/tls-out/tls-out-types.ts';
 
-export const demoTlsOut: TlsOutPort = {
+export const demoTlsOut: TlsOutService = {
   check: async ({ domain }) => ({
     domain,
     safety: 'proven',

@@ -1,10 +1,10 @@
 /** Tokens for the tests of the pages, kept in memory. No machine can call with them. */
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { TokenRow, TokensPort } from '#node/admin/server/rest/tokens-types.ts';
+import type { TokenRow, TokensService } from '#node/admin/server/rest/tokens-types.ts';
 
 const DAY_MS = 86_400_000;
 
-export function demoTokens(nowMs: number, done: (name: string, by: Actor) => void): TokensPort {
+export function demoTokens(nowMs: number, done: (name: string, by: Actor) => void): TokensService {
   const made = { maker: 'operator/anna', organisation: null, madeAtMs: nowMs - 100 * DAY_MS };
   let rows: TokenRow[] = [
     { ...made, id: 'prometheus-3fa9c1', scope: ['metrics'], untilMs: nowMs + 200 * DAY_MS, state: 'valid' },

@@ -1,6 +1,6 @@
 /** Two gateways and a witness with a new version on offer, for the tests of the management. */
 
-import type { UpgradePort, UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-types.ts';
+import type { UpgradeRow, UpgradeService } from '#node/admin/features/system/upgrade/upgrade-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const gateways = ['gw-2', 'gw-1'];
@@ -9,7 +9,7 @@ const witnesses = ['witness'];
 export function demoUpgrade(
   state: { upgrade: UpgradeRow | null },
   done: (name: string, by: Actor) => void,
-): UpgradePort {
+): UpgradeService {
   const change = (to: Partial<UpgradeRow>): void => {
     state.upgrade &&= { ...state.upgrade, ...to };
   };

@@ -1,13 +1,16 @@
 /** Webmail servers, accounts and policy in memory, for the tests of the management. */
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
-import type { WebmailPort, WebmailServerRow } from '#node/admin/features/partners/webmail/webmail-types.ts';
+import type {
+  WebmailServerRow,
+  WebmailService,
+} from '#node/admin/features/partners/webmail/webmail-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
 
 const DAY = 86_400_000;
 const GIGABYTE = 1024 ** 3;
 
-export function demoWebmail(nowMs: number, done: (name: string, by: Actor) => void): WebmailPort {
+export function demoWebmail(nowMs: number, done: (name: string, by: Actor) => void): WebmailService {
   const counts = {
     ...{ mailboxes: 3, items: 42, itemsBytes: 0.3 * GIGABYTE, posts: 0 },
     ...{ freeBytes: 70 * GIGABYTE, freeBytesMin: 0.25 * GIGABYTE },

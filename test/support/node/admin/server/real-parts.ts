@@ -5,9 +5,9 @@
 import { randomUUID } from 'node:crypto';
 import pino from 'pino';
 import type { Role } from '#domain/admin/operators/role.ts';
-import { operatorsPort } from '#node/admin/features/access/operators/operators-service.ts';
-import type { CertificatesParts } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import type { CertificatesDeps } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
@@ -23,7 +23,7 @@ import { runningLedger } from '../../storage/ledger/running-ledger.ts';
 const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2hoYXNoaGFzaA';
 
 export interface RealParts {
-  readonly parts: CertificatesParts & { readonly nowMs: () => number };
+  readonly parts: CertificatesDeps & { readonly nowMs: () => number };
   /** A request of this operator, or of `cli`, now. */
   by(who: string, reason?: string): Actor;
   addOperator(id: string, ...roles: Role[]): Promise<void>;
@@ -54,13 +54,13 @@ export async function realParts(): Promise<RealParts> {
     requestId: randomUUID(),
     atMs: nowMs(),
   });
-  await peoplePort(parts).addDomain({ domain: 'example.org' }, by('cli'));
+  await usersService(parts).addDomain({ domain: 'example.org' }, by('cli'));
   return {
     parts,
     by,
     async addOperator(id, ...roles) {
       const account = { id, name: '', roles, passwordHash: NO_PASSWORD, mustChange: false };
-      await operatorsPort(parts).create(account, by('cli'));
+      await operatorsService(parts).create(account, by('cli'));
     },
     advance(ms) {
       aheadMs += ms;

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import pino from 'pino';
 import type { Role } from '#domain/admin/operators/role.ts';
 import { hashPassword } from '#node/admin/features/access/operators/password.ts';
-import { type AskGateways, allTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { heldTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import type { AdminPorts } from '#node/admin/server/api/context.ts';
+import { clusterTraces, type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { localTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { startWebServer } from '#node/admin/server/web-server.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -40,7 +40,7 @@ interface RunningWebOptions {
   /** Called before the journals are first read. */
   readonly prepare?: (layout: Layout) => void;
   /** In place of those in memory. */
-  readonly realPorts?: Partial<AdminPorts>;
+  readonly realPorts?: Partial<AdminServices>;
 }
 
 export async function runningWeb({
@@ -59,26 +59,26 @@ export async function runningWeb({
   let clockMs = Date.now(); // It stands: how long a test takes decides nothing.
   const now = (): number => clockMs;
   const state = demoState(now);
-  const held = await heldTraces(
+  const held = await localTraces(
     layout,
     log,
     { of: async () => [], tryDraft: async () => undefined },
     (address) => address.endsWith('@example.org'),
   );
-  const alone: AskGateways = async (question) => [
+  const alone: QueryGateways = async (question) => [
     { node: '', name: '', sources: (await held.answer(question)).sources },
   ];
-  const trace = allTraces((question) => (state.askTraces ?? alone)(question));
+  const trace = clusterTraces((question) => (state.askTraces ?? alone)(question));
   const ports = { ...demoPorts(state), ...realPorts };
   const server = await startWebServer(
     { settings, layout, log },
     {
-      ports,
+      services: ports,
       trace,
       flow: held.flow,
       signIn: signIn ?? { ...state.signIn, log },
       // The ports themselves: that these are closed to whoever may not call them is what the tests of procedures look at.
-      within: () => ({ ports, trace }),
+      within: () => ({ services: ports, trace }),
       publications: () => null,
       ...(pageRoot === undefined ? {} : { pageRoot }),
     },

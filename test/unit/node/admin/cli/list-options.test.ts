@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CommandContext, table, UsageError } from '#node/admin/cli/command.ts';
 import { followedPages, pagedRows, shownOf } from '#node/admin/cli/list-options.ts';
-import { page } from '#node/admin/server/api/service-deps.ts';
+import { paginate } from '#node/admin/server/api/service-deps.ts';
 
 const ROWS = Array.from({ length: 4_500 }, (_, sinceMs) => ({ sinceMs }));
 
 const typed = (options: CommandContext['options']): CommandContext =>
   ({
     options,
-    admin: { query: async (_: string, asked: Parameters<typeof page>[1]) => page(ROWS, asked) },
+    admin: { query: async (_: string, asked: Parameters<typeof paginate>[1]) => paginate(ROWS, asked) },
   }) as unknown as CommandContext;
 
 describe('a long list of the command line', () => {

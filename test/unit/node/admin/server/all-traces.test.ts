@@ -1,17 +1,17 @@
 /** The search in the traces of all gateways: merged by time, page by page, with who answered and who did not. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { momentOf, traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { buildTrace, momentOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import {
-  type AllTraces,
-  type AskGateways,
-  allTraces,
-  type GatewayAnswer,
+  type ClusterTraces,
+  clusterTraces,
+  type GatewayResponse,
+  type QueryGateways,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { mailList } from '#node/admin/features/mail/messages/message-list.ts';
+import { listMessages } from '#node/admin/features/mail/messages/message-list.ts';
 import type { MailState } from '#node/admin/features/mail/messages/trace-model.ts';
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
-import type { TraceAnswerSource } from '#node/admin/features/mail/messages/trace-query.ts';
+import type { TraceResponseSource } from '#node/admin/features/mail/messages/trace-query.ts';
 import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
 import { journals, MAIL_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
 
@@ -28,7 +28,11 @@ function partsOf(journal: 'receive' | 'protect' | 'send', record: object, before
 }
 
 /** What a gateway answers from these mails. */
-function source(of: string | null, mails: Mails, question: Parameters<AskGateways>[0]): TraceAnswerSource {
+function source(
+  of: string | null,
+  mails: Mails,
+  question: Parameters<QueryGateways>[0],
+): TraceResponseSource {
   if (question.ask === 'parts') {
     const known = question.spoolIds.flatMap((spoolId) =>
       mails[spoolId] ? [{ spoolId, parts: mails[spoolId] }] : [],
@@ -38,7 +42,7 @@ function source(of: string | null, mails: Mails, question: Parameters<AskGateway
   if (question.ask !== 'find') return { of, moments: [], next: null, mails: [] };
   const { state, before, limit, isOldestFirst } = question;
   const fits = Object.entries(mails)
-    .filter(([id, parts]) => state === null || traceOf(id, parts).state === state)
+    .filter(([id, parts]) => state === null || buildTrace(id, parts).state === state)
     .map(([id, parts]) => momentOf(parts, id))
     .filter((moment) => before === null || (isOldestFirst ? moment > before : moment < before))
     .sort();
@@ -57,9 +61,9 @@ interface World {
 
 const nodeOf = (name: string): string => `${name}-0000000a`;
 
-function tracesOf(world: World): AllTraces {
-  return allTraces(async (question) =>
-    Object.entries(world).map(([name, gateway]): GatewayAnswer => {
+function tracesOf(world: World): ClusterTraces {
+  return clusterTraces(async (question) =>
+    Object.entries(world).map(([name, gateway]): GatewayResponse => {
       if (gateway === null || (gateway.isEarlier && 'isOldestFirst' in question))
         return { node: nodeOf(name), name, sources: null };
       const copies = Object.entries(gateway.copies ?? {});
@@ -78,16 +82,16 @@ function tracesOf(world: World): AllTraces {
 const ALL = { search: '', state: null as MailState | null, before: null as string | null, limit: 3 };
 
 /** All pages, one after the other; from the oldest on they have the same mails. */
-async function walk(traces: AllTraces, state: MailState | null = null): Promise<string[]> {
+async function walk(traces: ClusterTraces, state: MailState | null = null): Promise<string[]> {
   const ids = await pages(traces, state, '-atMs');
   assert.deepEqual(await pages(traces, state, 'atMs'), ids.toReversed());
   return ids;
 }
 
-async function pages(traces: AllTraces, state: MailState | null, order: string): Promise<string[]> {
+async function pages(traces: ClusterTraces, state: MailState | null, order: string): Promise<string[]> {
   const ids: string[] = [];
   for (let before: string | null = null; ; ) {
-    const { rows, next } = await mailList(traces, { ...ALL, state, before, order });
+    const { rows, next } = await listMessages(traces, { ...ALL, state, before, order });
     ids.push(...rows.map(({ spoolId }) => spoolId));
     if (next === null) return ids;
     assert.ok(before === null || (order === 'atMs' ? next > before : next < before), 'no page goes back');
@@ -167,9 +171,9 @@ describe('a search over all gateways', () => {
     const copied = tracesOf({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
     assert.deepEqual(await walk(copied), ['young', 'old']);
     const bare = tracesOf({ 'gw-1': { own }, 'gw-2': earlier });
-    const { silent } = await mailList(bare, { ...ALL, order: 'atMs' });
+    const { silent } = await listMessages(bare, { ...ALL, order: 'atMs' });
     assert.deepEqual(silent, [{ name: 'gw-2', hasCopy: false }]);
-    assert.deepEqual((await mailList(bare, { ...ALL, order: 'sender' })).silent, []);
+    assert.deepEqual((await listMessages(bare, { ...ALL, order: 'sender' })).silent, []);
   });
 
   it('sorts the newest mails by another field, and leads on to the older ones', async (context) => {
@@ -187,8 +191,8 @@ describe('a search over all gateways', () => {
         .sort((a, b) => b - a)
         .map((n) => `p${n}@example.org`);
     const asked = { ...ALL, order: '-sender', limit: 250 };
-    const first = await mailList(traces, asked);
-    const second = await mailList(traces, { ...asked, before: first.next });
+    const first = await listMessages(traces, asked);
+    const second = await listMessages(traces, { ...asked, before: first.next });
     assert.deepEqual(
       [first, second].map(({ rows }) => rows.map(({ sender }) => sender)),
       [senders(mails.slice(10)), senders(mails.slice(0, 10))],

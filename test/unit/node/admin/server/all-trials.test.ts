@@ -1,7 +1,7 @@
 /** What several gateways found when they tried a draft, as one answer. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { allTrials } from '#node/admin/features/policy/decisions/merge-trials.ts';
+import { mergeTrials } from '#node/admin/features/policy/decisions/merge-trials.ts';
 import type { Change } from '#node/admin/features/policy/records/changed-decision.ts';
 import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
 
@@ -27,7 +27,7 @@ function tried(change: Change, ...times: number[]): TriedMails {
 }
 
 it('counts the newest mails of all gateways together, and shows first what would leave in clear', () => {
-  const all = allTrials([tried(told('held'), 9, 7, 5, 1), tried(told('in-clear'), 8, 2)], 4);
+  const all = mergeTrials([tried(told('held'), 9, 7, 5, 1), tried(told('in-clear'), 8, 2)], 4);
   assert.deepEqual([all.mails, all.recipients, all.sinceMs, all.changed], [4, 4, 5, 4]);
   assert.deepEqual(
     all.groups.map(({ effect, recipients, examples }) => [effect, recipients, examples[0]?.spoolId]),
@@ -40,6 +40,6 @@ it('counts the newest mails of all gateways together, and shows first what would
 });
 
 it('says of no mail at all that there is none', () => {
-  const { mails, sinceMs, groups } = allTrials([], 10);
+  const { mails, sinceMs, groups } = mergeTrials([], 10);
   assert.deepEqual([mails, sinceMs, groups], [0, null, []]);
 });

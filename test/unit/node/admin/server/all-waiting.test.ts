@@ -4,12 +4,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { allWaiting } from '#node/admin/features/mail/queue/cluster-queue.ts';
-import type { OwnWaiting } from '#node/admin/features/mail/queue/local-queue.ts';
-import { heldQuestionSchema, queuedQuestionSchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import { clusterQueue } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
+import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { queuedList } from '#node/admin/features/mail/queue/queued-messages.ts';
-import { answerWaiting } from '#node/admin/features/mail/queue/serve-queue.ts';
+import { serveQueueRequest } from '#node/admin/features/mail/queue/serve-queue.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
@@ -28,7 +28,7 @@ const mailOf = (n: number) => ({
 });
 
 /** A gateway that has these mails in its queue, and holds them as long as they are in `mails`. */
-function gateway(mails: number[]): OwnWaiting {
+function gateway(mails: number[]): LocalQueue {
   const layout = layoutOf(mkdtempSync(join(root, 'gateway-')));
   mkdirSync(layout.queueState, { recursive: true });
   const states = mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
@@ -41,43 +41,43 @@ function gateway(mails: number[]): OwnWaiting {
       ...{ ...mail, holdId: mail.spoolId, heldAtMs: atMs, recipients: [to], sizeBytes: 1 },
       ...{ reason: 'held by rule', rule: 'Look', kind: 'rule' },
     }));
-  const lists: Pick<OwnWaiting, 'held' | 'queued'> = {
+  const lists: Pick<LocalQueue, 'held' | 'queued'> = {
     held,
     queued: async (asked) => queuedList(layout, asked),
   };
-  return lists as OwnWaiting;
+  return lists as LocalQueue;
 }
 
 type Answers = (question: string) => Promise<string | null>;
 
 const current =
-  (own: OwnWaiting): Answers =>
+  (own: LocalQueue): Answers =>
   async (text) =>
-    JSON.stringify(await answerWaiting(own, JSON.parse(text)));
+    JSON.stringify(await serveQueueRequest(own, JSON.parse(text)));
 
 /** It refuses what it does not know, and its answers have no `next`. */
 const earlier =
-  (own: OwnWaiting): Answers =>
+  (own: LocalQueue): Answers =>
   async (text) => {
     const { question } = JSON.parse(text);
     if ('order' in question || 'after' in question || question.limit > 500) return null;
-    const answer = await answerWaiting(own, JSON.parse(text));
+    const answer = await serveQueueRequest(own, JSON.parse(text));
     return JSON.stringify(answer, (name, value) =>
       /^(next|hasMoreDomains)$/.test(name) ? undefined : value,
     );
   };
 
-function cluster(own: OwnWaiting, other: Answers) {
+function cluster(own: LocalQueue, other: Answers) {
   const gateways: OtherGateways = {
     self: () => ({ node: 'one', name: 'gw-1' }),
     isAlone: false,
     ask: async (question) => [{ node: 'two', name: 'gw-2', answer: await question('two') }],
     close: () => {},
   };
-  const all = allWaiting(own, gateways, (_, question) => other(question));
+  const all = clusterQueue(own, gateways, (_, question) => other(question));
   return {
-    held: (asked: object) => all.heldEverywhere(heldQuestionSchema.parse(asked)),
-    queued: (asked: object) => all.queuedEverywhere(queuedQuestionSchema.parse(asked)),
+    held: (asked: object) => all.heldEverywhere(heldQuerySchema.parse(asked)),
+    queued: (asked: object) => all.queuedEverywhere(queuedQuerySchema.parse(asked)),
   };
 }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { listCertificates } from '#node/admin/features/pki/certificates/certificate-list.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
@@ -11,14 +11,14 @@ import { certificateArrives, recorded } from '../../../../support/projections/hi
 const CERTIFICATES = 500;
 const idOf = (n: number): string => n.toString(16).padStart(64, '0');
 
-function knowing(certificates: number): PortParts {
+function knowing(certificates: number): ServiceDeps {
   const der = toBase64Url(person(root()).certificate.der);
   const models = new ReadModels();
   const arrivals = Array.from({ length: certificates }, (_, n) =>
     certificateArrives(idOf(n), { der, subject: `CN=Person ${n}`, addresses: [`p${n}@partner.example`] }),
   );
   for (const event of recorded(...arrivals)) models.apply(event);
-  return { models } as unknown as PortParts; // Nothing else is looked at.
+  return { models } as unknown as ServiceDeps; // Nothing else is looked at.
 }
 
 describe('the list of certificates', () => {

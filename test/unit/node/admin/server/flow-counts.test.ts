@@ -21,7 +21,7 @@ it('the log line of a delivery attempt has a code only where a server replied', 
       tls: null,
       attempts: 1,
     });
-    assert.deepEqual(countedLine('send', line, () => false)?.told?.facts, {
+    assert.deepEqual(countedLine('send', line, () => false)?.logEntry?.facts, {
       spoolId: 't',
       queueId: 'q',
       code,

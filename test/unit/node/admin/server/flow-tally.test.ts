@@ -8,10 +8,10 @@ import { it, type TestContext } from 'node:test';
 import pino from 'pino';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { allTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { flowQuestion } from '#node/admin/features/mail/messages/flow-steps.ts';
+import { clusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { flowQuery } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { openFlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
-import { traceAnswerSchema, traceQuestionSchema } from '#node/admin/features/mail/messages/trace-query.ts';
+import { traceQuerySchema, traceResponseSchema } from '#node/admin/features/mail/messages/trace-query.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
@@ -94,16 +94,18 @@ it('adds up the gateways step by step, and names one that is silent', async (t) 
     write('receive', { event: 'received', zone: 'inside', atMs: NOW - hours * HOUR_MS });
   const tally = open();
   for (const ageMs of [5, 9, 2]) tally.noteQueueAge(NOW, ageMs);
-  const question = flowQuestion('24h', NOW, 0);
+  const question = flowQuery('24h', NOW, 0);
   // As they travel between gateways.
-  const flow = await tally.steps(traceQuestionSchema.parse(question) as typeof question);
-  const { sources } = traceAnswerSchema.parse(JSON.parse(JSON.stringify({ sources: [{ of: null, flow }] })));
+  const flow = await tally.steps(traceQuerySchema.parse(question) as typeof question);
+  const { sources } = traceResponseSchema.parse(
+    JSON.parse(JSON.stringify({ sources: [{ of: null, flow }] })),
+  );
   const answers = ['a', 'b', 'c'].map((name) => ({
     node: name,
     name,
     sources: name === 'c' ? null : sources,
   }));
-  const { rows, silent } = await allTraces(async () => answers).flow(question);
+  const { rows, silent } = await clusterTraces(async () => answers).flow(question);
   assert.deepEqual(silent, ['c']);
   assert.deepEqual(
     rows.map(({ fromInside }) => fromInside),
@@ -116,6 +118,6 @@ it('adds up the gateways step by step, and names one that is silent', async (t) 
 });
 
 it('begins days at the midnight of the reader', () => {
-  const { firstHour } = flowQuestion('30d', Date.parse('2026-03-30T22:30Z'), 120);
+  const { firstHour } = flowQuery('30d', Date.parse('2026-03-30T22:30Z'), 120);
   assert.equal(new Date(firstHour * HOUR_MS).toISOString(), '2026-03-01T22:00:00.000Z');
 });

@@ -4,7 +4,7 @@ import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:cryp
 import { describe, it } from 'node:test';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { discover, personOf } from '#node/admin/features/access/operators/oidc-client.ts';
-import { openTicket, sealSecret, ticketOf } from '#node/admin/features/access/operators/sealed-values.ts';
+import { openTicket, sealSecret, sealTicket } from '#node/admin/features/access/operators/sealed-values.ts';
 import { demoSignIn } from '../../../../support/node/admin/server/demo-sign-in.ts';
 
 const ISSUER = 'https://id.example.org';
@@ -69,7 +69,7 @@ describe('an ID token', () => {
 
 describe('a ticket of the sign-in', () => {
   it('is good for its own step only, and not for long', async () => {
-    const ticket = await ticketOf(demo, 'challenge', {});
+    const ticket = await sealTicket(demo, 'challenge', {});
     assert.deepEqual(await openTicket(demo, 'challenge', ticket), {});
     assert.equal(await openTicket(demo, 'provider', ticket), null);
     assert.equal(

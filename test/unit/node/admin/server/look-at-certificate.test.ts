@@ -1,8 +1,8 @@
 /** What an operator is told of a certificate that says it is an authority, and may be a person's. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { lookAtCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import { previewCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   make,
@@ -11,8 +11,8 @@ import {
   type Shape,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
-const parts = { models: new ReadModels() } as unknown as PortParts;
-const look = (shape: Shape) => lookAtCertificate(parts, make(shape).certificate, NOW);
+const parts = { models: new ReadModels() } as unknown as ServiceDeps;
+const look = (shape: Shape) => previewCertificate(parts, make(shape).certificate, NOW);
 const mail = ['bob@partner.example'];
 
 it('takes a self-signed certificate whose key may not sign others for what it is: of a person', () => {
@@ -24,5 +24,5 @@ it('says that no mail is encrypted to an authority which names a mail address', 
   const { what, note } = look({ ca: true, mail }); // As `openssl req -x509` makes it.
   assert.equal(what, 'authority');
   assert.match(note, /no mail is encrypted to it/);
-  assert.match(lookAtCertificate(parts, root().certificate, NOW).note, /until you trust it/);
+  assert.match(previewCertificate(parts, root().certificate, NOW).note, /until you trust it/);
 });

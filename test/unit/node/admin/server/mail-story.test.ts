@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { describeReasons, methodName, type Reason, reason } from '#domain/policy/reasons.ts';
-import { traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
-import { type PlainAnswer, plainAnswer } from '#node/admin/features/mail/messages/explain-outcome.ts';
+import { buildTrace } from '#node/admin/features/mail/messages/build-trace.ts';
+import { explainOutcome, type PlainAnswer } from '#node/admin/features/mail/messages/explain-outcome.ts';
 import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
-import { mergedParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
+import { mergeParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
 import { HELD_ID, journals } from '../../../../support/node/admin/server/trace-fixture.ts';
 
@@ -63,7 +63,7 @@ describe('a mail in webmail', () => {
   const parts = partsOf(lines as unknown as typeof LINES);
 
   it('shows when its recipient was told, read and answered it, once each, by whichever server said it first', () => {
-    const [first] = traceOf(HELD_ID, parts).decision?.recipients ?? [];
+    const [first] = buildTrace(HELD_ID, parts).decision?.recipients ?? [];
     assert.deepEqual(
       first?.mailbox?.map(({ act: what, atMs: at }) => [what, at - atMs]),
       [
@@ -79,11 +79,11 @@ describe('a mail in webmail', () => {
   });
 
   const marksIn = (known: typeof parts) =>
-    traceOf(HELD_ID, known).decision?.recipients.find(({ recipient }) => recipient === otto)?.mailbox;
+    buildTrace(HELD_ID, known).decision?.recipients.find(({ recipient }) => recipient === otto)?.mailbox;
 
   it('is the same from two gateways, in any order', () => {
     const other = partsOf([['protect', decided], mark('read', 3_000)] as unknown as typeof LINES);
-    const marks = [mergedParts(parts, other), mergedParts(other, parts)].map((one) =>
+    const marks = [mergeParts(parts, other), mergeParts(other, parts)].map((one) =>
       marksIn(one)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
     );
     assert.deepEqual(marks[0], marks[1]);
@@ -91,9 +91,9 @@ describe('a mail in webmail', () => {
   });
 
   it('says so in one sentence, and no other mail has such a mark', () => {
-    const [first] = traceOf(HELD_ID, parts).decision?.recipients ?? [];
+    const [first] = buildTrace(HELD_ID, parts).decision?.recipients ?? [];
     assert.ok(first);
-    assert.equal(plainAnswer(first).kind, 'mailbox');
+    assert.equal(explainOutcome(first).kind, 'mailbox');
     assert.equal(marksIn(partsOf(LINES)), undefined);
   });
 });
@@ -114,13 +114,13 @@ describe('the story of a mail', () => {
   it('is the same when lines are read twice, and when two gateways know a part of it each', () => {
     const whole = timelineOf(partsOf(LINES));
     assert.deepEqual(timelineOf(partsOf([...LINES, ...LINES])), whole);
-    assert.deepEqual(timelineOf(mergedParts(partsOf(LINES), partsOf(LINES.slice(0, 3)))), whole);
+    assert.deepEqual(timelineOf(mergeParts(partsOf(LINES), partsOf(LINES.slice(0, 3)))), whole);
   });
 });
 
 describe('why a recipient got it as it left', () => {
   const answer = (over: object): PlainAnswer =>
-    plainAnswer({
+    explainOutcome({
       rule: 'R',
       reasons: ['direction: outgoing'],
       end: 'delivered',

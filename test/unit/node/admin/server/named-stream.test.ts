@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { nameOfStream } from '#node/admin/features/audit/log/stream-name.ts';
+import { streamDisplayName } from '#node/admin/features/audit/log/stream-name.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 it("an event about a partner's OpenPGP key names the partner", () => {
   const known = { facts: { addresses: ['bob@partner.example'], userIds: [] } };
   const models = { partnerKeys: { get: (id: string) => (id === 'ab12' ? known : null) } };
   assert.equal(
-    nameOfStream(models as unknown as ReadModels, partnerKeyStream('ab12')),
+    streamDisplayName(models as unknown as ReadModels, partnerKeyStream('ab12')),
     'bob@partner.example',
   );
 });

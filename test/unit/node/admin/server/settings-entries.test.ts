@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ENTRY_NAMES, entriesOf, KEEPERS } from '#node/admin/features/system/settings/settings-entries.ts';
 import { type Finding, found } from '#node/admin/features/system/setup/findings.ts';
-import { answeredSettings } from '#node/admin/features/system/setup/settings-from-answers.ts';
+import { settingsFromAnswers } from '#node/admin/features/system/setup/settings-from-answers.ts';
 import { adminTexts } from '../../../../support/admin-texts.ts';
 
 const texts = adminTexts('en');
@@ -26,8 +26,8 @@ describe('the entries that operators may change', () => {
 
 describe('the answers of the first run', () => {
   const situation = { domains: ['acme.example'], staysTryOut: false, namesAuthority: false };
-  const valueAfter = (answers: Parameters<typeof answeredSettings>[0], text: string, name: string) =>
-    answeredSettings(answers, { ...situation, text }).find(({ path }) => path.join('.') === name)?.value;
+  const valueAfter = (answers: Parameters<typeof settingsFromAnswers>[0], text: string, name: string) =>
+    settingsFromAnswers(answers, { ...situation, text }).find(({ path }) => path.join('.') === name)?.value;
 
   it('leave the port for inside on this machine while no mail server is named', () => {
     const listen = { address: '0.0.0.0', insidePort: 2525, outsidePort: 25 };

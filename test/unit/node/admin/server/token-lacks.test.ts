@@ -1,22 +1,22 @@
 /** Keys are not chosen for a token that could not use them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { tokenLack } from '#node/admin/features/pki/hsm-keys/token-capabilities.ts';
+import { missingCapability } from '#node/admin/features/pki/hsm-keys/token-capabilities.ts';
 
 const lacks = [{ use: 'rsa-decrypt', mechanism: 'CKM_RSA_X_509 (decrypt)' }] as const;
 const all = { authorities: true, signing: true, decryption: true, dkim: true };
 
 describe('a token that does not decrypt with RSA', () => {
   it('is refused for decryption keys while any domain has RSA keys', () => {
-    const said = tokenLack(lacks, all, { authorities: ['rsa'], people: ['ec', 'rsa'] });
+    const said = missingCapability(lacks, all, { authorities: ['rsa'], people: ['ec', 'rsa'] });
     assert.match(said ?? '', /lacks CKM_RSA_X_509 .* decryption .* certificate profile/);
   });
 
   it('takes keys that sign, and decryption keys on curves', () => {
     assert.equal(
-      tokenLack(lacks, { ...all, decryption: false }, { authorities: ['rsa'], people: ['rsa'] }),
+      missingCapability(lacks, { ...all, decryption: false }, { authorities: ['rsa'], people: ['rsa'] }),
       null,
     );
-    assert.equal(tokenLack(lacks, all, { authorities: ['rsa'], people: ['ec'] }), null);
+    assert.equal(missingCapability(lacks, all, { authorities: ['rsa'], people: ['ec'] }), null);
   });
 });

@@ -1,9 +1,9 @@
 /** The trace of a mail to many: how it ended for each is kept, and what happens again and again stays bounded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { traceOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { buildTrace } from '#node/admin/features/mail/messages/build-trace.ts';
 import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
-import { mergedParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
+import { mergeParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import {
   type MailParts,
   NO_PARTS,
@@ -48,7 +48,7 @@ const delivered = OTHERS.map((address, n) => sent(address, 'delivered', 100 + n,
 /** As the index takes them in when each comes alone. */
 const partsOf = (...records: TraceRecord[]): MailParts =>
   records.reduce((parts, record) => withRecords(parts, [record]), NO_PARTS);
-const stateOf = (parts: MailParts): string => traceOf(MAIL_ID, parts).state;
+const stateOf = (parts: MailParts): string => buildTrace(MAIL_ID, parts).state;
 
 describe('the trace of a mail to many', () => {
   it('says sent when each blind copy has left', () => {
@@ -81,8 +81,8 @@ describe('the trace of a mail to many', () => {
       sent(FIRST, 'removed', 3, [FIRST], { by: 'cluster' }),
     );
     const second = partsOf(blind, ...delivered);
-    assert.equal(stateOf(mergedParts(first, second)), 'returned');
-    assert.equal(stateOf(mergedParts(second, first)), 'returned');
+    assert.equal(stateOf(mergeParts(first, second)), 'returned');
+    assert.equal(stateOf(mergeParts(second, first)), 'returned');
   });
 
   it('keeps the last forty retries and the end of each recipient, also when old lines are read again', () => {

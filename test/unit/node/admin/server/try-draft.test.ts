@@ -8,7 +8,7 @@ import type { PersonFacts } from '#domain/policy/facts.ts';
 import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
 import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-book-record.ts';
 import { replayDecision } from '#node/admin/features/policy/records/replay-decision.ts';
-import { draftTrier, type TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
+import { draftEvaluator, type TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
 
 const bob = 'bob@partner.example';
 const alice = 'alice@example.org';
@@ -46,7 +46,7 @@ function tried(zone: 'inside' | 'outside', draft: RuleBook, senderPerson?: Perso
   const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_BOOK_SCHEMA };
   const ruleBooks = [{ organisation: 'first', position: '1' }];
   const line = decisionText({ ...name, ruleBooks, ...decideWatched(() => compiled, view, []) });
-  const trier = draftTrier({ published, draft, others: [], mailsMax: 10, sinceMs: 0 });
+  const trier = draftEvaluator({ published, draft, others: [], mailsMax: 10, sinceMs: 0 });
   trier.take(line);
   return trier.result();
 }
@@ -82,7 +82,13 @@ it('knows, as the replay does, whom a rule forwards to when the mail is for that
   const traced = [{ recipient: bob, rule: 'All', reasons: [] }];
   const [replayed] = replayDecision(decisionIn(line), new Map([['1', book]]), traced);
   assert.deepEqual(replayed?.differences, []);
-  const trier = draftTrier({ published: bookOf(encrypt), draft: book, others: [], mailsMax: 10, sinceMs: 0 });
+  const trier = draftEvaluator({
+    published: bookOf(encrypt),
+    draft: book,
+    others: [],
+    mailsMax: 10,
+    sinceMs: 0,
+  });
   trier.take(line);
   assert.deepEqual(trier.result().unknown, []);
 });

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { GatewayAnswer } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { AuthoritiesParts } from '#node/admin/features/pki/authorities/authorities-deps.ts';
-import { undecidedPort } from '#node/admin/features/pki/authorities/undecided-authorities.ts';
+import type { GatewayResponse } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { AuthoritiesDeps } from '#node/admin/features/pki/authorities/authorities-deps.ts';
+import { undecidedMethods } from '#node/admin/features/pki/authorities/undecided-authorities.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { make, NOW } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
@@ -21,20 +21,20 @@ const seen = (address: string, change: Partial<SeenAuthority>): SeenAuthority =>
   ...change,
 });
 
-const gateway = (node: string, authorities: SeenAuthority[] | null): GatewayAnswer => ({
+const gateway = (node: string, authorities: SeenAuthority[] | null): GatewayResponse => ({
   node,
   name: node,
   sources: authorities && [{ of: null, moments: [], next: null, mails: [], authorities }],
 });
 
 it('are one line, whichever gateway took the mails, and though one gives no answer', async () => {
-  const askGateways = async (): Promise<GatewayAnswer[]> => [
+  const askGateways = async (): Promise<GatewayResponse[]> => [
     gateway('a', [seen('ann@x.example', { mails: 3, lastAtMs: NOW + 5 })]),
     gateway('b', [seen('bob@x.example', { firstAtMs: NOW - 7 })]),
     gateway('c', null),
   ];
-  const parts = { models: new ReadModels(), askGateways } as unknown as AuthoritiesParts;
-  const [row, ...others] = await undecidedPort(parts).undecided();
+  const parts = { models: new ReadModels(), askGateways } as unknown as AuthoritiesDeps;
+  const [row, ...others] = await undecidedMethods(parts).undecided();
   assert.deepEqual(others, []);
   assert.deepEqual(
     [row?.addresses, row?.mails, row?.firstAtMs, row?.lastAtMs],

@@ -14,7 +14,7 @@ import {
 } from '#domain/cluster/upgrade.ts';
 import {
   byGateway,
-  type DrainParts,
+  type DrainDeps,
   drainFor,
   endOwnDrain,
 } from '#node/admin/features/system/upgrade/upgrade-drain.ts';
@@ -44,7 +44,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
     ...{ layout, models, feed: { reached }, settings: { node: 'b' }, log: pino({ level: 'silent' }) },
     ledger: { ...cluster.ledger, head: async () => ({}) },
     others: { drain: async () => ({ draining: true, left: 0 }) },
-  } as unknown as DrainParts;
+  } as unknown as DrainDeps;
   const record = (command: UpgradeCommand) =>
     perform(parts, upgradeDecider, UPGRADE_STREAM, command, byGateway(parts, 'b'));
   await record({

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailboxMark } from '#node/admin/features/mail/messages/trace-model.ts';
-import { letterFigures } from '#node/admin/features/partners/webmail/message-statistics.ts';
+import { messageStatistics } from '#node/admin/features/partners/webmail/message-statistics.ts';
 
 const HOUR = 3_600_000;
 const NOW = Date.UTC(2026, 11, 20);
@@ -39,6 +39,6 @@ it('counts each recipient once, and whoever answers as a reader', async () => {
     asked.push(request.left);
     return pages[request.before ?? 'first'] as MailPage;
   };
-  assert.deepEqual(await letterFigures({ search }, NOW), { letters: 4, readWithinDay: 2, answered: 1 });
+  assert.deepEqual(await messageStatistics({ search }, NOW), { letters: 4, readWithinDay: 2, answered: 1 });
   assert.deepEqual(asked, ['webmail', 'webmail']);
 });

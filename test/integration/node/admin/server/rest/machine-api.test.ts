@@ -4,15 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { operatorsPort } from '#node/admin/features/access/operators/operators-service.ts';
-import { organisationsPort } from '#node/admin/features/access/organisations/organisations-service.ts';
-import { devicesPort } from '#node/admin/features/mail/devices/devices-service.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { devicesService } from '#node/admin/features/mail/devices/devices-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { tokensPort } from '#node/admin/server/rest/tokens-service.ts';
+import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import { type RealParts, realParts } from '../../../../../support/node/admin/server/real-parts.ts';
 import { type RunningWeb, runningWeb } from '../../../../../support/node/admin/server/running-web.ts';
 
@@ -25,14 +25,14 @@ let around: { before?: () => Promise<void>; after?: () => void } = {};
 
 function gateway(): Promise<RunningWeb> {
   const { parts } = stage;
-  const people = peoplePort(parts);
+  const people = usersService(parts);
   const enroll: typeof people.enroll = async (request, by) => {
     await around.before?.();
     await people.enroll(request, by);
     around.after?.();
   };
-  const [operators, tokens, devices] = [operatorsPort(parts), tokensPort(parts), devicesPort(parts)];
-  const certificates = certificatesPort(parts);
+  const [operators, tokens, devices] = [operatorsService(parts), tokensService(parts), devicesService(parts)];
+  const certificates = certificatesService(parts);
   return runningWeb({
     realPorts: { people: { ...people, enroll }, operators, tokens, devices, certificates },
   });
@@ -51,7 +51,7 @@ after(async () => {
 });
 
 const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
-  tokensPort(stage.parts).make({ name: 'test', scope, days: 30, organisation }, stage.by(maker));
+  tokensService(stage.parts).make({ name: 'test', scope, days: 30, organisation }, stage.by(maker));
 
 async function call(token: string, path: string, input?: unknown, { key = '', at = one } = {}) {
   const response = await fetch(`${at.url}/api/v1/${path}`, {
@@ -101,7 +101,7 @@ describe('a token', () => {
   });
 
   it('may do no more than its maker may now, and ends for good when the maker is disabled', async () => {
-    const operators = operatorsPort(stage.parts);
+    const operators = operatorsService(stage.parts);
     await stage.addOperator('mia', 'administrator');
     const { token } = await make(['all'], 'mia');
     assert.equal(await endOf(token, 'people/enroll', person('bob')), 'done');
@@ -115,7 +115,8 @@ describe('a token', () => {
   });
 
   it('stays within its organisation, and within that of its maker', async () => {
-    for (const name of ['town', 'port']) await organisationsPort(stage.parts).add({ name }, stage.by('anna'));
+    for (const name of ['town', 'port'])
+      await organisationsService(stage.parts).add({ name }, stage.by('anna'));
     await stage.addOperator('tom', 'administrator');
     const [ofTown, ofAll] = [await make(['all'], 'tom', 'town'), await make(['all'], 'tom')];
     assert.equal(await endOf(ofTown.token, 'operators/list'), '403 out-of-scope');
@@ -127,7 +128,7 @@ describe('a token', () => {
       await endOf(ofTown.token, 'tokens/revoke', { id: ofAll.id, reason: 'not mine' }),
       '404 unknown',
     );
-    await operatorsPort(stage.parts).setScope({ id: 'tom', organisation: 'port' }, stage.by('anna'));
+    await operatorsService(stage.parts).setScope({ id: 'tom', organisation: 'port' }, stage.by('anna'));
     assert.equal(await endOf(ofAll.token, 'operators/list'), '403 out-of-scope');
     assert.equal(await endOf(ofTown.token, 'people/list'), '401 no-token');
   });
@@ -144,7 +145,7 @@ describe('a token', () => {
   });
 
   it('asks for an approval that its maker cannot give, and another operator can', async () => {
-    const approvals = approvalsPort(stage.parts, ACCESS_RULES);
+    const approvals = approvalsService(stage.parts, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const scope = ['certificates', 'certificates.exportPrivate'];
     const { token } = await make(scope);
@@ -287,7 +288,7 @@ describe('an idempotency key', () => {
 describe('the end of a token', () => {
   it('comes when it is revoked, and when its time is over', async () => {
     const [revoked, expiring] = [await make(['read']), await make(['read'])];
-    await tokensPort(stage.parts).revoke({ id: revoked.id }, stage.by('otto'));
+    await tokensService(stage.parts).revoke({ id: revoked.id }, stage.by('otto'));
     assert.match((await call(revoked.token, 'people/list', {}, { at: other })).body.detail, /revoked/);
     stage.advance(29 * DAY_MS);
     assert.equal(await endOf(expiring.token, 'people/list'), 'done');

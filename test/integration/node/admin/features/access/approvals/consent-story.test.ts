@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { REQUEST_LASTS_MS } from '#domain/admin/approvals/approval.ts';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
-import type { ApprovalsPort } from '#node/admin/features/access/approvals/approvals-types.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-types.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type {
-  CertificatesPort,
+  CertificatesService,
   ExportedFile,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
@@ -22,15 +22,15 @@ import { type RealParts, realParts } from '../../../../../../support/node/admin/
 const PASSWORD = 'export password';
 const OFFICER = ['export-private-key', 'take-root-key', 'reissue-certificates'] as const;
 let stage: RealParts;
-let certificates: CertificatesPort;
-let approvals: ApprovalsPort;
+let certificates: CertificatesService;
+let approvals: ApprovalsService;
 let smime = '';
 let openpgp = '';
 
 before(async () => {
   stage = await realParts();
-  certificates = certificatesPort(stage.parts);
-  approvals = approvalsPort(stage.parts, ACCESS_RULES);
+  certificates = certificatesService(stage.parts);
+  approvals = approvalsService(stage.parts, ACCESS_RULES);
   await stage.addOperator('anna', 'ca-operator');
   const alice = 'alice@example.org';
   [smime = ''] = await certificates.createKeys({ address: alice, technology: 'smime' }, stage.by('anna'));

@@ -7,29 +7,29 @@ import { after, before, describe, it } from 'node:test';
 import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
-import type { ApprovalsPort } from '#node/admin/features/access/approvals/approvals-types.ts';
+import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-types.ts';
 import { guardedRelease } from '#node/admin/features/mail/queue/guarded-release.ts';
-import type { QueuePort } from '#node/admin/features/mail/queue/queue-types.ts';
-import { policyPort } from '#node/admin/features/policy/rules/policy-service.ts';
-import type { PolicyPort } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { policyService } from '#node/admin/features/policy/rules/policy-service.ts';
+import type { PolicyService } from '#node/admin/features/policy/rules/policy-types.ts';
 import { publishDue } from '#node/admin/features/policy/rules/publish-when-due.ts';
-import { clusterPort } from '#node/admin/features/system/cluster/cluster-service.ts';
+import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
-import { seen } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
 const HOUR_MS = 3_600_000;
 const NEEDED = { code: 'needs-consent' };
 
 let stage: RealParts;
-let policy: PolicyPort;
-let approvals: ApprovalsPort;
+let policy: PolicyService;
+let approvals: ApprovalsService;
 
 before(async () => {
   stage = await realParts();
-  policy = policyPort(stage.parts, { run: () => assert.fail('nothing is tried here') });
-  approvals = approvalsPort(stage.parts, ACCESS_RULES);
+  policy = policyService(stage.parts, { run: () => assert.fail('nothing is tried here') });
+  approvals = approvalsService(stage.parts, ACCESS_RULES);
   for (const id of ['paul', 'pia']) await stage.addOperator(id, 'policy-operator', 'network-operator');
 });
 after(() => stage?.stop());
@@ -45,7 +45,7 @@ const publish = async () => policy.publish(await now(), stage.by('paul'));
 const schedule = async (fromMs: number | null) =>
   policy.schedule({ ...(await now()), fromMs }, stage.by('paul', 'new year'));
 async function names(): Promise<(string | undefined)[]> {
-  await seen(stage.parts);
+  await awaitReadModels(stage.parts);
   const { published, draft: saved } = await policy.state();
   return [published?.book.rules[0]?.name, saved?.book.rules[0]?.name];
 }
@@ -126,7 +126,7 @@ describe('where two persons have to agree', () => {
       stage.by('cli'),
     );
     const cluster = { token: async () => assert.fail('the token is made') };
-    const port = clusterPort({ ...stage.parts, cluster, others: {} } as never);
+    const port = clusterService({ ...stage.parts, cluster, others: {} } as never);
     await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), NEEDED);
     await assert.rejects(port.token({ role: 'witness' }, stage.by('paul')), /the token is made/);
     await approveNewest();
@@ -135,12 +135,12 @@ describe('where two persons have to agree', () => {
 
   it('held mails go on with one approval for exactly these, and are sent back without one', async () => {
     const done: string[] = [];
-    const acting: Pick<QueuePort, 'act' | 'actOnMany'> = {
+    const acting: Pick<QueueService, 'act' | 'actOnMany'> = {
       act: async ({ act, id }) => void done.push(`${act} ${id}`),
       actOnMany: async ({ act, ids }) =>
         ids.map((id) => ({ id, problem: done.push(`${act} ${id}`) ? null : '' })),
     };
-    const queue = guardedRelease(acting as QueuePort, stage.parts);
+    const queue = guardedRelease(acting as QueueService, stage.parts);
     const many = (act: 'release' | 'pastRule', ...ids: string[]) =>
       queue.actOnMany({ act, ids, text: '' }, stage.by('paul'));
     await queue.act({ act: 'sendBack', id: 'c' }, stage.by('paul'));

@@ -10,10 +10,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { approvalsPort } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type {
-  CertificatesPort,
+  CertificatesService,
   RecoverableKey,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
@@ -23,7 +23,7 @@ import { type RealParts, realParts } from '../../../../../../support/node/admin/
 const ALICE = 'alice@example.org';
 const PASSWORD = 'old mail, new laptop';
 let stage: RealParts;
-let certificates: CertificatesPort;
+let certificates: CertificatesService;
 let folder = '';
 const path = (name: string): string => join(folder, name);
 const run = (program: string, ...args: string[]): string =>
@@ -32,7 +32,7 @@ const run = (program: string, ...args: string[]): string =>
 before(async () => {
   folder = mkdtempSync(join(tmpdir(), 'sealgate-recovery-'));
   stage = await realParts();
-  certificates = certificatesPort(stage.parts);
+  certificates = certificatesService(stage.parts);
   for (const who of ['anna', 'otto']) await stage.addOperator(who, 'ca-operator');
 });
 after(async () => {
@@ -126,7 +126,7 @@ describe('keys that opened the mail of somebody', () => {
   });
 
   it('need a second person where that is demanded, for exactly these', async () => {
-    const approvals = approvalsPort(stage.parts, ACCESS_RULES);
+    const approvals = approvalsService(stage.parts, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const ids = (await found()).map(({ keyId }) => keyId);
     await assert.rejects(recover(ids), { code: 'needs-consent' });

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type {
-  CertificatesPort,
+  CertificatesService,
   ImportEntry,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
@@ -14,12 +14,12 @@ const DAY_MS = 86_400_000;
 const SIGNS = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Key-Usage: sign'];
 const ENCRYPTS = ['Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];
 let stage: RealParts;
-let certificates: CertificatesPort;
+let certificates: CertificatesService;
 let gpg: Gnupg;
 
 before(async () => {
   stage = await realParts();
-  certificates = certificatesPort(stage.parts);
+  certificates = certificatesService(stage.parts);
   gpg = new Gnupg('gpg');
 });
 after(async () => {

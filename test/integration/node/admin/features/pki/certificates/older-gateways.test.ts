@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -40,7 +40,7 @@ it('a key is renewed, and can be revoked', async () => {
   for (const event of await gateway.events()) models.apply(event);
   const parts = { ...ports, models, feed: { reached: async () => {} } };
   const head = async () => ({ position: 0n });
-  const all = { ...parts, ledger: { ...old, head } } as unknown as PortParts;
+  const all = { ...parts, ledger: { ...old, head } } as unknown as ServiceDeps;
   await revokeOpenPgp(all, made.fingerprint, 'keyCompromise', { ...meta({ atMs }), roles: [] } as never);
   for (const event of (await gateway.events()).slice(-1)) models.apply(event);
   assert.equal(models.ownKeys.ofFingerprint(made.fingerprint)?.status, 'revoked');

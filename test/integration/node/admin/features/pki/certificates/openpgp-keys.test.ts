@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type {
-  CertificatesPort,
+  CertificatesService,
   ImportEntry,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
@@ -15,13 +15,13 @@ import { Gnupg } from '../../../../../../support/node/formats/crypto/openpgp/gnu
 const ALICE = 'alice@example.org';
 const PAUL = 'paul@example.org';
 let stage: RealParts;
-let certificates: CertificatesPort;
+let certificates: CertificatesService;
 let partner: Gnupg;
 let home: Gnupg;
 
 before(async () => {
   stage = await realParts();
-  certificates = certificatesPort(stage.parts);
+  certificates = certificatesService(stage.parts);
   partner = new Gnupg('gpg');
   home = new Gnupg('gpg');
 });

@@ -11,11 +11,11 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import { exportMany } from '#node/admin/features/pki/certificates/export-many.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-types.ts';
+import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
-import type { PortParts } from '#node/admin/server/api/service-deps.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Keeping } from '#node/mail/protect/key-learning/pending-keys.ts';
 import { certificateKeeper } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { recordFact } from '#node/mail/protect/outbox/outbox.ts';
@@ -47,7 +47,7 @@ const omar = 'omar@example.org';
 let stage: SendingStage;
 let slapd: Slapd;
 let partner: OpensslPartner;
-let directories: DirectoriesPort;
+let directories: DirectoriesService;
 let requests = 0;
 /** Of one answer with certificates. */
 let certificateBytesMax = Number.POSITIVE_INFINITY;
@@ -60,7 +60,7 @@ before(async () => {
   const { keys } = stage.gateway.ports;
   const head = async () => ({ position: BigInt((await stage.gateway.events()).length) });
   const ledger = { ...stage.gateway.ports.ledger, head } as unknown as LedgerPort;
-  directories = directoriesPort({
+  directories = directoriesService({
     ...{ ledger, keys, models: stage.models, readings: readings(), nowMs: Date.now },
     ...{ layout: stage.gateway.layout, settings: settingsSchema.parse({}), log: pino({ level: 'silent' }) },
     feed: { reached: () => stage.refresh(), done: new Promise(() => {}), stop: async () => {} },
@@ -368,7 +368,7 @@ describe('certificates that the directory has for mail programs', () => {
       const dora = 'dora@partner.example';
       enter('wim', ['wim@example.org'], derOf(dora, { mail: ['wim@example.org', dora] }));
       await sync(true);
-      const parts = { models: stage.models } as PortParts;
+      const parts = { models: stage.models } as ServiceDeps;
       await assert.rejects(exportMany(parts, { search: dora, kind: 'partner' }, Date.now()), /Nothing here/);
     });
 

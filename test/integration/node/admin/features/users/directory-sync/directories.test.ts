@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { directorySchema } from '#domain/users/directories.ts';
-import { directoryPort } from '#node/admin/features/users/directory/directory-service.ts';
-import type { DirectoryPort } from '#node/admin/features/users/directory/directory-types.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-types.ts';
+import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
+import type { DirectoryService } from '#node/admin/features/users/directory/directory-types.ts';
+import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
-import { directoriesLook } from '#node/admin/features/users/directory-sync/sync-job.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
@@ -25,8 +25,8 @@ const STAFF = 30;
 
 let stage: RealParts;
 let slapd: Slapd;
-let directories: DirectoriesPort;
-let files: DirectoryPort;
+let directories: DirectoriesService;
+let files: DirectoryService;
 let look: () => Promise<void>;
 const network = { isUp: true, isHere: true, questions: 0 };
 
@@ -75,9 +75,9 @@ before(async () => {
     },
   };
   const parts = { ...stage.parts, fetch, readings: readings(), leads: async () => true };
-  directories = directoriesPort(parts);
-  look = directoriesLook(parts);
-  files = directoryPort({ ...stage.parts, fetch, people: askedPeople(parts) });
+  directories = directoriesService(parts);
+  look = directorySyncJob(parts);
+  files = directoryService({ ...stage.parts, fetch, people: askedPeople(parts) });
 });
 after(async () => {
   await stage?.stop();
@@ -157,7 +157,7 @@ describe('a directory of the company', () => {
   });
 
   it('retires who leaves the group, brings the same person back, and leaves operators theirs', async () => {
-    await peoplePort(stage.parts).enroll({ address: 'guest@example.org', name: 'Guest' }, stage.by('uwe'));
+    await usersService(stage.parts).enroll({ address: 'guest@example.org', name: 'Guest' }, stage.by('uwe'));
     changeMember('add', 'guest');
     changeMember('delete', 'p0');
     assert.deepEqual((await sync()).seats?.operators.first, ['guest@example.org']);
@@ -167,7 +167,7 @@ describe('a directory of the company', () => {
     changeMember('add', 'p0');
     await sync();
     assert.ok(personAt('p0@example.org') && personAt('guest@example.org'));
-    await peoplePort(stage.parts).withdraw({ address: 'p0@example.org' }, stage.by('uwe'));
+    await usersService(stage.parts).withdraw({ address: 'p0@example.org' }, stage.by('uwe'));
     await sync();
     assert.equal(personAt('p0@example.org'), null, 'the word of the operator counts');
   });
@@ -186,7 +186,7 @@ describe('a directory of the company', () => {
   });
 
   it('takes nobody for the one who had the address before, and leaves an operator theirs', async () => {
-    await peoplePort(stage.parts).enroll({ address: 'boss@example.org', name: 'Boss' }, stage.by('uwe'));
+    await usersService(stage.parts).enroll({ address: 'boss@example.org', name: 'Boss' }, stage.by('uwe'));
     const moves = { p12: 'p13', p13: 'p12', p14: 'p15', p15: 'p15.new', p16: 'boss' };
     for (const [uid, to] of Object.entries(moves))
       slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\nmail: ${to}@example.org\n`);

@@ -7,12 +7,12 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { directorySchema } from '#domain/users/directories.ts';
-import { directoryPort } from '#node/admin/features/users/directory/directory-service.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-types.ts';
+import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
+import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
-import { deputiesPort } from '#node/admin/features/users/users/delegates-service.ts';
-import { peoplePort } from '#node/admin/features/users/users/users-service.ts';
+import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { readPeople } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -42,7 +42,7 @@ const CONFIG = [
 
 let stage: RealParts;
 let slapd: Slapd;
-let directories: DirectoriesPort;
+let directories: DirectoriesService;
 const fetch = {
   changeDirectory: () => assert.fail('nothing is written here'),
   searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, allowedRanges(['127.0.0.0/8'])),
@@ -92,7 +92,7 @@ before(async () => {
       group(`cn=Top,${GROUPS}`, `cn=Mid,${GROUPS}`),
     ].join(''),
   );
-  directories = directoriesPort({ ...stage.parts, fetch, readings: readings() });
+  directories = directoriesService({ ...stage.parts, fetch, readings: readings() });
 });
 after(async () => {
   await stage?.stop();
@@ -168,7 +168,7 @@ describe('seats by a file of groups', () => {
   async function importing(name: string, ...uids: readonly string[]): Promise<void> {
     const parts = { ...stage.parts, fetch };
     const bytes = Buffer.from(`Group;Member\n${uids.map((uid) => `${name};${uid}@example.org\n`).join('')}`);
-    await directoryPort({ ...parts, people: askedPeople(parts) }).import(
+    await directoryService({ ...parts, people: askedPeople(parts) }).import(
       { bytes, encoding: null, columns: [], list: 'filed', isPartial: false, confirmed: true },
       stage.by('uwe'),
     );
@@ -227,7 +227,7 @@ describe('former addresses', () => {
       `dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${names.map((one) => `mail: ${at(one)}\n`).join('')}`,
     );
   const appoint = (name: string) =>
-    deputiesPort(stage.parts).appoint(
+    delegatesService(stage.parts).appoint(
       {
         ...{ address: at(name), deputy: at('jo'), keepsMail: false, withPrivate: false },
         ...{ fromMs: stage.parts.nowMs(), untilMs: stage.parts.nowMs() + DAY_MS },
@@ -275,14 +275,14 @@ describe('former addresses', () => {
     await sync();
     assert.deepEqual(await passedOn(...all), all);
     const { layout, models, log } = stage.parts;
-    await peoplePort(stage.parts).setRecipientCheck(
+    await usersService(stage.parts).setRecipientCheck(
       { domain: 'example.org', check: 'people' },
       stage.by('uwe'),
     );
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
     publishReceivePolicy(layout, models, log).stop();
     assert.match(readFileSync(layout.receivePolicy, 'utf8'), /eva\.first@.*eva\.old@/, 'and are let in');
-    await peoplePort(stage.parts).enroll({ address: at('eva.desk'), name: 'Desk' }, stage.by('uwe'));
+    await usersService(stage.parts).enroll({ address: at('eva.desk'), name: 'Desk' }, stage.by('uwe'));
     mails('kim', 'kim', 'eva.old');
     await sync();
     assert.deepEqual(await passedOn(...all, 'kim'), ['eva', 'eva.first']);

@@ -6,11 +6,11 @@ import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-reco
 import { directorySchema } from '#domain/users/directories.ts';
 import type { CommandContext } from '#node/admin/cli/command.ts';
 import { directoriesList } from '#node/admin/cli/directories-commands.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { DirectoriesPort } from '#node/admin/features/users/directory-sync/directories-types.ts';
-import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-types.ts';
+import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
-import { directoriesLook } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
@@ -20,14 +20,14 @@ import { type RealParts, realParts } from '../../../../../../support/node/admin/
 
 let stage: RealParts;
 let slapd: Slapd;
-let directories: DirectoriesPort;
+let directories: DirectoriesService;
 let look: () => Promise<void>;
 let isUp = true;
 
 const JO = `uid=jo,${LDAP_BASE}`;
 const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
 const concerns = () =>
-  directoryConcerns(stage.parts.models.directories.all(), stage.parts.nowMs()).map(({ code }) => code);
+  directoryProblems(stage.parts.models.directories.all(), stage.parts.nowMs()).map(({ code }) => code);
 const rename = (from: string, to: string) =>
   slapd.modify(`dn: cn=${from},${LDAP_BASE}\nchangetype: modrdn\nnewrdn: cn=${to}\ndeleteoldrdn: 1\n`);
 
@@ -57,8 +57,8 @@ before(async () => {
         : ({ kind: 'timeout', detail: 'no answer' } as const),
   };
   const parts = { ...stage.parts, fetch, readings: readings(), leads: async () => true };
-  directories = directoriesPort(parts);
-  look = directoriesLook(parts);
+  directories = directoriesService(parts);
+  look = directorySyncJob(parts);
   const settings = directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN });
   await directories.set({ settings }, stage.by('uwe'));
   await sync(true);

@@ -7,11 +7,11 @@ import { after, before, describe, it } from 'node:test';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { keySourceSchema } from '#domain/pki/partners/key-search.ts';
 import { directorySchema } from '#domain/users/directories.ts';
-import { certificatesPort } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { directoryPort } from '#node/admin/features/users/directory/directory-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type {
   CertificatesPreview,
-  DirectoryPort,
+  DirectoryService,
   ImportPreview,
 } from '#node/admin/features/users/directory/directory-types.ts';
 import { fileOf } from '#node/admin/features/users/directory/exported-entries.ts';
@@ -20,8 +20,8 @@ import {
   searchServer,
   serverOf,
 } from '#node/admin/features/users/directory/read-server.ts';
-import { directoriesPort } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { directoryConcerns } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -107,11 +107,11 @@ const LDIF = [
 
 let samba: Samba;
 let stage: RealParts;
-let directory: DirectoryPort;
+let directory: DirectoryService;
 before(async () => {
   [samba, stage] = await Promise.all([startSamba(LDIF), realParts()]);
   const fetch = { searchDirectory: search, changeDirectory: change };
-  directory = directoryPort({ ...stage.parts, fetch, people: askedPeople({ ...stage.parts, fetch }) });
+  directory = directoryService({ ...stage.parts, fetch, people: askedPeople({ ...stage.parts, fetch }) });
 });
 after(() => Promise.all([samba?.stop(), stage?.stop()]));
 
@@ -253,7 +253,10 @@ describe('certificates of our people in Active Directory', () => {
     [added, removed, refused].map(({ count }) => count);
 
   it('are shown, written once, and found there; those of others stay', async () => {
-    await certificatesPort(stage.parts).createKeys({ address: ALICE, technology: 'smime' }, stage.by('uwe'));
+    await certificatesService(stage.parts).createKeys(
+      { address: ALICE, technology: 'smime' },
+      stage.by('uwe'),
+    );
     assert.deepEqual((await directory.certificates(request())).added.first, [ALICE]);
     assert.deepEqual(await found(), [1, 0]);
     const reader = { dn: 'reader@ad.example', password: 'Passw0rd-reader' };
@@ -279,7 +282,7 @@ describe('certificates of our people in Active Directory', () => {
   it('are written at each reading of a connected directory, and never read back as her own', async () => {
     const { models } = stage.parts;
     const fetch = { searchDirectory: search, changeDirectory: change };
-    const directories = directoriesPort({ ...stage.parts, fetch, readings: readings() });
+    const directories = directoriesService({ ...stage.parts, fetch, readings: readings() });
     const { server, authority } = asked();
     const set = (over: object) => {
       const given = { name: 'AD', servers: [server], authority, user: AD_ADMIN, readsCertificates: true };
@@ -287,7 +290,7 @@ describe('certificates of our people in Active Directory', () => {
       return directories.set({ settings }, stage.by('uwe'));
     };
     const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.by('uwe'));
-    const concerns = () => directoryConcerns(models.directories.all(), Date.now()).map(({ code }) => code);
+    const concerns = () => directoryProblems(models.directories.all(), Date.now()).map(({ code }) => code);
     const values = [{ attribute: 'userCertificate', add: [], remove: [gatewayCertificate()] }];
     await change({ ...serverOf(asked()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
     await assert.rejects(set({ servers: [samba.url] }), /only with a user, and by ldaps/);

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
-import { directoryPort } from '#node/admin/features/users/directory/directory-service.ts';
-import type { DirectoryPort } from '#node/admin/features/users/directory/directory-types.ts';
+import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
+import type { DirectoryService } from '#node/admin/features/users/directory/directory-types.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
@@ -16,7 +16,7 @@ import { LDAP_ADMIN, LDAP_BASE, startSlapd } from '../../../../../../support/gat
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
 let stage: RealParts;
-let directory: DirectoryPort;
+let directory: DirectoryService;
 before(async () => {
   stage = await realParts();
   const fetch = {
@@ -24,7 +24,7 @@ before(async () => {
     changeDirectory: async () => assert.fail(),
   };
   const people = askedPeople({ ...stage.parts, fetch });
-  directory = directoryPort({ ...stage.parts, fetch, people });
+  directory = directoryService({ ...stage.parts, fetch, people });
 });
 after(() => stage?.stop());
 

@@ -1,10 +1,10 @@
 /** Message files as operators have them: what they say, and what is refused in words. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readMailFile } from '#node/admin/features/policy/rules/read-message-file.ts';
+import { readMessageFile } from '#node/admin/features/policy/rules/read-message-file.ts';
 
 const read = (text: string) => {
-  const file = readMailFile(Buffer.from(text));
+  const file = readMessageFile(Buffer.from(text));
   assert.ok(typeof file !== 'string', String(file));
   return { ...file, text: Buffer.from(file.octets.slice(0, file.octets.sizeBytes)).toString() };
 };
@@ -48,7 +48,7 @@ describe('a message file', () => {
     ['with an endless header', `From: a@x.example\n${'X-A: b\n'.repeat(60_000)}\n`, /too long/],
   ] as const) {
     it(`is refused with the reason when it is ${name}`, () => {
-      const refused = readMailFile(Buffer.from(file));
+      const refused = readMessageFile(Buffer.from(file));
       assert.ok(typeof refused === 'string');
       assert.match(refused, text);
     });
