@@ -1,6 +1,6 @@
 /**
  * An extension of Sealgate: two more content ciphers for S/MIME, and profiles that use them.
- * How to install it: docs/development/developing.md, "A cipher or a profile without a fork". The contract: node/formats/extensions/extension.ts.
+ * How to install it: docs/development/developing.md, "Add a cipher or profile". The contract: node/formats/extensions/extension.ts.
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 

@@ -2,7 +2,7 @@
  * The tables in docs/ stay true in what a machine can see: every row is complete, every file that it names exists.
  */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { ciPaths, testFiles } from '../../support/runner/suites.ts';
@@ -93,4 +93,14 @@ describe('ARCHITECTURE.md', () => {
     const told = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name);
     assert.deepEqual(told.sort(), [...PROCESS_NAMES].sort());
   });
+});
+
+it('links every page of the manual from its index', () => {
+  const index = readFileSync('docs/index.md', 'utf8');
+  const pages = globSync('*/*.md', { cwd: 'docs' });
+  assert.ok(pages.length > 0);
+  assert.deepEqual(
+    pages.filter((page) => !index.includes(`](${page})`)),
+    [],
+  );
 });
