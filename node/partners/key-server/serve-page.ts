@@ -1,12 +1,14 @@
 /** The search page and its downloads. A search is a link that can be sent to somebody: `/?address=alice@example.org`. */
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { parseMailbox } from '#domain/formats/address/address.ts';
+import { isLanguage } from '#domain/kernel/language.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
-import { serveAssets } from '#node/partners/page-kit/serve-assets.ts';
-import { isLanguage } from '#node/partners/page-kit/texts/languages.ts';
+import { serveAssets } from '../page-kit/app.ts';
+import { sendPage } from '../page-kit/http.ts';
 import { searchPage } from './pages/search-page.ts';
 import { sendMissing, sendNothing } from './plain-answers.ts';
 import type { KeySource } from './questions/look-ups.ts';
@@ -70,7 +72,7 @@ export function servePage(
     const found = address === null ? null : await lookUp(request.ip, () => keys.ofAddress({ address }));
     const status = found?.kind === 'too-many' ? 429 : found?.kind === 'unavailable' ? 503 : 200;
     const text = searchPage(frame, { typed, found, authorities: known });
-    return reply.code(status).type('text/html; charset=utf-8').send(text);
+    return sendPage(reply, status, text);
   });
 
   for (const [name, { type, ending, of }] of Object.entries(DOWNLOADS))

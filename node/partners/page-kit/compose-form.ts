@@ -1,8 +1,10 @@
 /** The form in which a partner writes: text and files, with what the script needs to know. For the portal and for webmail. */
+
 import type { Language } from '#domain/kernel/language.ts';
-import { fill, sizeText, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
 import type { Frame } from './frame.ts';
+import { tokenField } from './frame.ts';
 import { type Html, html } from './html.ts';
+import { pageTexts, sizeText } from './texts.ts';
 
 export interface ReplyLimits {
   readonly filesMax: number;
@@ -52,35 +54,36 @@ const valuesOf = (language: Language, limits: ReplyLimits) => ({
 });
 
 export function problemText(language: Language, problem: FormProblem, limits: ReplyLimits): string {
-  return fill(TEXTS[language][problem], valuesOf(language, limits));
+  return pageTexts(language)(`common.formProblems.${problem}`, valuesOf(language, limits));
 }
 
 export function answerForm({ language }: Frame, limits: ReplyLimits, facts: AnswerFormFacts): Html {
-  const texts = TEXTS[language];
+  const t = pageTexts(language);
   const limit = valuesOf(language, limits);
   const { draft } = facts;
   const more = Array.from({ length: Math.min(PLAIN_INPUTS, limits.filesMax) - 1 }, (_, i) => {
-    return html`<input name="file" type="file" multiple aria-label="${`${texts.files} ${i + 2}`}">`;
+    return html`<input name="file" type="file" multiple aria-label="${`${t('common.files')} ${i + 2}`}">`;
   });
   const drafting =
     draft &&
     html` data-draft-place="${draft.place}" data-draft-kept="${draft.kept}" data-draft-apart="${draft.apart}"`;
-  return html`<form method="post" action="${facts.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${facts.letter}" data-session="${facts.session}" data-sending="${texts.sending}" data-failed="${texts.sendFailed}" data-again="${texts.again}" data-ended="${facts.ended}" data-large="${fill(texts.tooLarge, limit)}" data-many="${fill(texts.tooMany, limit)}" data-long="${fill(texts.textTooLong, limit)}" data-remove="${texts.removeFile}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${drafting ?? null}>
-<input type="hidden" name="token" value="${facts.formToken}">
+  // The script fills in `{percent}` and `{name}`.
+  return html`<form method="post" action="${facts.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${facts.letter}" data-session="${facts.session}" data-sending="${t('common.sending', { percent: '{percent}' })}" data-failed="${t('common.sendFailed')}" data-again="${t('common.retry')}" data-ended="${facts.ended}" data-large="${t('common.formProblems.tooLarge', limit)}" data-many="${t('common.formProblems.tooMany', limit)}" data-long="${t('common.formProblems.textTooLong', limit)}" data-remove="${t('common.removeFile', { name: '{name}' })}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${drafting ?? null}>
+${tokenField(facts.formToken)}
 <input type="hidden" name="submission" value="${facts.submission}">
 ${facts.above ?? null}
-<label for="message">${texts.message}</label>
+<label for="message">${t('common.message')}</label>
 <textarea id="message" name="message" rows="12" autocomplete="off">
 ${facts.message}</textarea>
-<p class="hint script-only" hidden>${texts.kept}</p>
-<label for="files">${texts.files}</label>
+<p class="hint script-only" hidden>${t('common.keptInWindow')}</p>
+<label for="files">${t('common.files')}</label>
 <input id="files" name="file" type="file" multiple aria-describedby="limit">
 <noscript class="stack">${more}</noscript>
 <ul id="chosen"></ul>
-<p id="limit" class="hint">${fill(texts.filesLimit, limit)}</p>
+<p id="limit" class="hint">${t('common.filesLimit', limit)}</p>
 <progress id="progress" max="100" value="0" aria-labelledby="state" hidden></progress>
 <p id="state" role="status"></p>
-<button type="submit">${texts.send}</button>
+<button type="submit">${t('common.send')}</button>
 ${facts.below ?? null}
 </form>`;
 }

@@ -4,10 +4,12 @@
  * Works without JavaScript; the script only adds progress and keeps what was typed. `root` is the way from the page to
  * the portal's root (`./`, `../` …), so that the portal works below any path of a proxy.
  */
+
 import type { Language } from '#domain/kernel/language.ts';
-import { dateTimeText, LANGUAGES, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import type { Look } from './branding.ts';
 import { Html, html, paragraphs } from './html.ts';
+import { dateTimeText, pageTexts } from './texts.ts';
 
 export interface Frame {
   readonly language: Language;
@@ -65,11 +67,11 @@ function languageForm({ language, here, root }: Frame): Html {
   if (here === null) return html``;
   const choices = LANGUAGES.map(
     (one) =>
-      html`<option value="${one}" lang="${one}"${one === language ? new Html(' selected') : ''}>${TEXTS[one].language}</option>`,
+      html`<option value="${one}" lang="${one}"${one === language ? new Html(' selected') : ''}>${pageTexts(one)('common.languageName')}</option>`,
   );
   return html`<form class="language" method="post" action="${root}language">
 <input type="hidden" name="here" value="${here}">
-<label for="language">${TEXTS[language].chooseLanguage}</label>
+<label for="language">${pageTexts(language)('common.chooseLanguage')}</label>
 <select id="language" name="language">${choices}</select>
 <button type="submit" class="quiet">OK</button>
 </form>`;
@@ -83,4 +85,24 @@ export function timeOf(language: Language, atMs: number): Html {
 /** Told by screen readers at once. */
 export function alertBox(text: string): Html {
   return html`<p class="alert" role="alert">${text}</p>`;
+}
+
+/** A text whose `{{date}}` placeholder becomes a `<time>` element. */
+export function withDate(language: Language, text: string, atMs: number): Html {
+  const [before = '', after = ''] = text.split('{{date}}');
+  return html`${before}${timeOf(language, atMs)}${after}`;
+}
+
+/** The CSRF token of a form. */
+export const tokenField = (formToken: string): Html =>
+  html`<input type="hidden" name="token" value="${formToken}">`;
+
+export const signOutButton = ({ language }: Frame, formToken: string): Html =>
+  html`${tokenField(formToken)}<button type="submit" class="quiet">${pageTexts(language)('common.signOut')}</button>`;
+
+/** Shows a text that could not be sent, because its author has no other copy of it. */
+export function unsentText({ language }: Frame, message: string): Html {
+  return html`<div class="stack"><label for="written">${pageTexts(language)('common.yourText')}</label>
+<textarea id="written" rows="12" readonly>
+${message}</textarea></div>`;
 }

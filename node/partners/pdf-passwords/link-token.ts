@@ -49,10 +49,20 @@ export async function openLink(
   token: string,
   nowMs: number,
 ): Promise<OpenedLink | null> {
+  const link = await openJsonToken(keys, purpose, token, linkSchema);
+  return link && { link, expired: nowMs >= link.expiresAtMs };
+}
+
+/** Null if the token is forged, was sealed by another cluster or for another purpose, or does not match the schema. */
+export async function openJsonToken<T>(
+  keys: Pick<KeysPort, 'openToken'>,
+  purpose: TokenPurpose,
+  token: string,
+  schema: z.ZodType<T>,
+): Promise<T | null> {
   try {
     const data = await keys.openToken({ purpose, token });
-    const link = linkSchema.parse(JSON.parse(Buffer.from(data).toString('utf8')));
-    return { link, expired: nowMs >= link.expiresAtMs };
+    return schema.parse(JSON.parse(Buffer.from(data).toString('utf8')));
   } catch (error) {
     const { code } = error as { code?: string };
     if (code === 'malformed' || error instanceof z.ZodError || error instanceof SyntaxError) return null;

@@ -1,12 +1,13 @@
 /** What the routes of the portal share: its parts, how a page is sent, how a form is read. */
 
-import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyRequest } from 'fastify';
 import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
 import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
+import { rootOf } from '../page-kit/http.ts';
 import type { Cookies } from './cookies.ts';
 
 type PortalSettings = NonNullable<Settings['portal']>;
@@ -23,16 +24,10 @@ export interface Portal extends PortalParts {
   readonly cookies: Cookies;
 }
 
-export function sendPage(reply: FastifyReply, status: number, page: string): FastifyReply {
-  return reply.code(status).type('text/html; charset=utf-8').send(page);
-}
-
 /** For a page of nobody's in particular. */
 export function plainFrame(portal: Portal, request: FastifyRequest): Frame {
   const language = portal.cookies.languageOf(request) ?? browserLanguage(request);
-  const folders = (request.url.split('?')[0] ?? '').split('/').length - 2;
-  const root = (['./', '../'] as const)[folders] ?? '../../';
-  return { language, look: PLAIN_LOOK, root, here: null };
+  return { language, look: PLAIN_LOOK, root: rootOf(request), here: null };
 }
 
 export function fieldsOf(request: FastifyRequest): URLSearchParams {

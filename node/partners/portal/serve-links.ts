@@ -1,11 +1,18 @@
 /** The two ways in: a link from a PDF, with the pair's password; a link from an invitation, to choose one. */
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { isLanguage } from '#domain/kernel/language.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
-import { invitationPage } from '#node/partners/page-kit/password-form.ts';
-import { isLanguage } from '#node/partners/page-kit/texts/languages.ts';
 import type { Opening, SignedIn } from '#node/partners/portal/backend/port.ts';
-import { codePage, deadEndPage, type SignInTrouble, signInPage } from './pages/sign-in-page.ts';
-import { fieldsOf, type Portal, plainFrame, sendPage } from './portal.ts';
+import { sendError, sendPage } from '../page-kit/http.ts';
+import {
+  codePage,
+  deadEndPage,
+  invitationPage,
+  type SignInTrouble,
+  signInPage,
+} from './pages/sign-in-page.ts';
+import { fieldsOf, type Portal, plainFrame } from './portal.ts';
 
 type LinkRequest = FastifyRequest<{ Params: { link: string } }>;
 type Known = Extract<Opening, { kind: 'reply' | 'invitation' }>;
@@ -130,8 +137,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const fields = fieldsOf(request);
     const language = fields.get('language');
     const here = fields.get('here') ?? '';
-    if (!isLanguage(language) || !HERE.test(here))
-      return reply.code(400).type('text/plain').send('bad request\n');
+    if (!isLanguage(language) || !HERE.test(here)) return sendError(reply, 400);
     cookies.setLanguage(reply, language);
     const session = cookies.sessionOf(request, /^letter\/([^/]+)/.exec(here)?.[1] ?? null);
     if (session !== null) await desk.setLanguage({ session, language });

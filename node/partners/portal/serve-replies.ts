@@ -1,16 +1,17 @@
 /** Pages of someone who is signed in: the answer, what was answered before, another password, the way out. */
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { answerSubject } from '#domain/mail/answer-subject.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
-import { changePage } from '#node/partners/page-kit/password-form.ts';
 import { spoolFile } from '#node/partners/page-kit/spool-file.ts';
 import { readFields, takeUpload } from '#node/partners/page-kit/upload.ts';
 import { PORTAL_LISTENER } from '#node/partners/portal/backend/port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { sendPage } from '../page-kit/http.ts';
 import { LETTER } from './cookies.ts';
-import { earlierPage, replyPage, sentPage, type ValidView } from './pages/reply-page.ts';
+import { changePage, earlierPage, replyPage, sentPage, type ValidView } from './pages/reply-page.ts';
 import { deadEndPage } from './pages/sign-in-page.ts';
-import { fieldsOf, type Portal, plainFrame, sendPage } from './portal.ts';
+import { fieldsOf, type Portal, plainFrame } from './portal.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
 const UPLOADS_MAX = 40; // At the same time, one MB of memory each; more wait for nothing but a moment.

@@ -1,7 +1,9 @@
 /** A session of the portal: what the desk seals into the partner's cookie, so that every gateway knows it. */
+
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
+import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 
 const SESSION_IDLE_MS = 2 * 3_600_000; // A long letter, written with interruptions.
@@ -53,14 +55,8 @@ export function sealSession(keys: Tokens, session: PortalSession): Promise<strin
 
 /** Null when it is none, or has ended. */
 export async function openSession(keys: Tokens, token: string, nowMs: number): Promise<PortalSession | null> {
-  try {
-    const data = await keys.openToken({ purpose: 'pdf-session', token });
-    const session = sessionSchema.parse(JSON.parse(Buffer.from(data).toString('utf8')));
-    const lives = nowMs - session.usedAtMs < SESSION_IDLE_MS && nowMs < endOfSession(session);
-    return lives ? session : null;
-  } catch (error) {
-    const { code } = error as { code?: string };
-    if (code === 'malformed' || error instanceof z.ZodError || error instanceof SyntaxError) return null;
-    throw error;
-  }
+  const session = await openJsonToken(keys, 'pdf-session', token, sessionSchema);
+  return session && nowMs - session.usedAtMs < SESSION_IDLE_MS && nowMs < endOfSession(session)
+    ? session
+    : null;
 }

@@ -4,6 +4,7 @@
  * What is open meanwhile is sealed for the browser, so that any gateway goes on with it. Each try counts in the account's
  * lock-out like a password, and a code is good for one login: a login recorded after it was made ends it.
  */
+
 import { createHash, randomInt, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -12,6 +13,7 @@ import { buildNotice } from '#domain/mail/notice.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
+import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
 import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
@@ -114,17 +116,5 @@ export async function accountOfCode(parts: SecondFactorParts, token: string): Pr
   return pending && { sender: pending.session.pairSender, recipient: pending.session.recipient };
 }
 
-async function openPending(
-  { keys }: SecondFactorParts,
-  token: string,
-): Promise<z.infer<typeof pendingSchema> | null> {
-  try {
-    const data = await keys.openToken({ purpose: 'pdf-session', token });
-    const pending = pendingSchema.safeParse(JSON.parse(Buffer.from(data).toString('utf8')));
-    return pending.success ? pending.data : null;
-  } catch (error) {
-    const { code } = error as { code?: string };
-    if (code === 'malformed' || error instanceof SyntaxError) return null;
-    throw error;
-  }
-}
+const openPending = ({ keys }: SecondFactorParts, token: string) =>
+  openJsonToken(keys, 'pdf-session', token, pendingSchema);

@@ -1,7 +1,10 @@
 /** Serves the desk on its socket: checks each request's shape first; nothing of a request is ever logged. */
+
 import { z } from 'zod';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const token = z.string().min(1).max(4000);
@@ -15,7 +18,7 @@ const REQUESTS = {
   register: z.strictObject({ link: token, password }),
   view: z.strictObject({ session: token }),
   changePassword: z.strictObject({ session: token, password }),
-  setLanguage: z.strictObject({ session: token, language: z.enum(['en', 'de', 'nl', 'fr']) }),
+  setLanguage: z.strictObject({ session: token, language: z.enum(LANGUAGES) }),
   earlier: z.strictObject({ session: token }),
   signOut: z.strictObject({ session: token }),
   submit: z.strictObject({
@@ -29,17 +32,8 @@ const REQUESTS = {
 } satisfies Record<keyof PortalDesk, z.ZodType>;
 
 export function serveDesk(socketPath: string, desk: PortalDesk, log: Log): Promise<IpcServer> {
-  const calls: Record<string, (request: unknown) => Promise<unknown>> = {};
-  for (const method of Object.keys(REQUESTS) as (keyof PortalDesk)[]) {
-    const serve = desk[method] as (request: unknown) => Promise<unknown>;
-    calls[method] = async (request) => {
-      const checked = REQUESTS[method].safeParse(request);
-      if (!checked.success) throw Object.assign(new Error('malformed'), { code: 'malformed' });
-      return serve(checked.data);
-    };
-  }
   return ipcServer(socketPath, {
-    calls,
+    calls: validatedCalls(REQUESTS, desk),
     onFault: (error, method) =>
       log.error({ method, fault: (error as Error).name, at: placeOf(error) }, 'fault at the desk'),
   });

@@ -2,8 +2,8 @@
 
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
-import { LANGUAGES } from '#node/partners/page-kit/texts/languages.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';

@@ -1,8 +1,11 @@
 /** Serves the questions of `publish` on their socket: checks each request's shape first; nothing of a request is logged. */
+
 import { z } from 'zod';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const domain = z.string().max(253);
@@ -12,22 +15,13 @@ const REQUESTS = {
   ofWebKeyName: z.strictObject({ domain, name: z.string().regex(/^[a-z0-9]{32}$/) }),
   ofKey: z.strictObject({ id: z.string().regex(/^(?:[0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/) }),
   isPublished: z.strictObject({ domain }),
-  look: z.strictObject({ host: domain, language: z.enum(['en', 'de', 'nl', 'fr']) }),
+  look: z.strictObject({ host: domain, language: z.enum(LANGUAGES) }),
   authorities: z.strictObject({ known: z.number().nullable() }),
 } satisfies Record<keyof PublicKeysPort, z.ZodType>;
 
 export function serveAnswers(layout: Layout, keys: PublicKeysPort, log: Log): Promise<IpcServer> {
-  const calls: Record<string, (request: unknown) => Promise<unknown>> = {};
-  for (const method of Object.keys(REQUESTS) as (keyof PublicKeysPort)[]) {
-    const serve = keys[method] as (request: unknown) => Promise<unknown>;
-    calls[method] = async (request) => {
-      const checked = REQUESTS[method].safeParse(request);
-      if (!checked.success) throw Object.assign(new Error('malformed'), { code: 'malformed' });
-      return serve(checked.data);
-    };
-  }
   return ipcServer(layout.publishSocket, {
-    calls,
+    calls: validatedCalls(REQUESTS, keys),
     onFault: (error, method) =>
       log.error({ method, fault: (error as Error).name }, 'fault of a published key'),
   });

@@ -2,9 +2,12 @@
  * Revocation lists and certificates of our own authorities over HTTP (RFC 2585), at the addresses that stand in certificates.
  * They are signed, so plain HTTP does: a program that checks TLS certificates must not need TLS for it (RFC 5280 §8).
  */
+
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Publication, PublishedAuthority } from '#node/partners/key-server/questions/port.ts';
+import { pathOf } from '#node/partners/page-kit/http.ts';
+import { sendNothing } from '../plain-answers.ts';
 
 const AGE_MAX_S = 3600; // A revocation is seen by everybody within an hour.
 
@@ -21,9 +24,8 @@ export function publicationAt(authorities: readonly PublishedAuthority[], path: 
 /** Answers GET and HEAD below `under`, from caches where the asker has them (RFC 9110 §13). */
 export function servePublications(app: FastifyInstance, under: '/crl/*' | '/*', find: Publications): void {
   app.get(under, async (request: FastifyRequest, reply) => {
-    const found = await find(request.url.split('?')[0] ?? '');
-    if (!found)
-      return reply.code(404).type('text/plain; charset=utf-8').send('There is no such thing here.\n');
+    const found = await find(pathOf(request));
+    if (!found) return sendNothing(reply);
     const tag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, 22)}"`;
     const ageS = Math.max(0, Math.min(AGE_MAX_S, Math.floor((found.untilMs - Date.now()) / 1000)));
     reply.headers({ etag: tag, 'cache-control': `public, max-age=${ageS}` });

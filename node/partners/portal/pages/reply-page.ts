@@ -6,10 +6,19 @@ import {
   problemText,
   type ReplyLimits,
 } from '#node/partners/page-kit/compose-form.ts';
-import { alertBox, type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+import {
+  alertBox,
+  type Frame,
+  page,
+  signOutButton,
+  timeOf,
+  withDate,
+} from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { fill, sizeText, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
+import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import { sizeText } from '#node/partners/page-kit/texts.ts';
 import type { EarlierReply, SessionView } from '#node/partners/portal/backend/port.ts';
+import { portalTexts } from './texts.ts';
 
 export type ValidView = Extract<SessionView, { kind: 'valid' }>;
 
@@ -21,19 +30,19 @@ export interface ReplyForm {
 }
 
 export function replyPage(frame: Frame, view: ValidView, limits: ReplyLimits, form: ReplyForm): string {
-  const texts = TEXTS[frame.language];
+  const t = portalTexts(frame.language);
   return page(
     frame,
-    texts.replyTitle,
+    t('replyTitle'),
     html`${form.problem === null ? null : alertBox(problemText(frame.language, form.problem, limits))}
 <dl class="about">
-<dt>${texts.replyTo}</dt><dd>${view.sender}</dd>
-<dt>${texts.subject}</dt><dd>${view.subject}</dd>
+<dt>${t('replyTo')}</dt><dd>${view.sender}</dd>
+<dt>${t('common.subject')}</dt><dd>${view.subject}</dd>
 </dl>
-<p class="hint">${texts.sentOn} ${timeOf(frame.language, view.sentAtMs)}</p>
+<p class="hint">${t('sentOn')} ${timeOf(frame.language, view.sentAtMs)}</p>
 ${answerForm(frame, limits, {
   ...{ action: `${ownPage(frame, view)}reply`, formToken: view.formToken },
-  ...{ letter: view.letter, session: view.name, ended: texts.endedText },
+  ...{ letter: view.letter, session: view.name, ended: t('outcomes.ended.text') },
   ...{ submission: form.submission, message: form.message },
 })}
 ${ways(frame, view)}`,
@@ -41,42 +50,50 @@ ${ways(frame, view)}`,
 }
 
 export function sentPage(frame: Frame, view: ValidView): string {
-  const texts = TEXTS[frame.language];
+  const t = portalTexts(frame.language);
   const { sender, recipient } = view;
   return page(
     frame,
-    texts.sentTitle,
-    html`<p role="status" data-draft="ended">${fill(texts.sentText, { sender, recipient })}</p>
-<p><a href="${ownPage(frame, view)}reply">${texts.another}</a></p>
+    t('sentTitle'),
+    html`<p role="status" data-draft="ended">${t('sentText', { sender, recipient })}</p>
+<p><a href="${ownPage(frame, view)}reply">${t('another')}</a></p>
 ${ways(frame, view)}`,
   );
 }
 
 export function earlierPage(frame: Frame, view: ValidView, replies: readonly EarlierReply[]): string {
-  const texts = TEXTS[frame.language];
-  const [before = '', after = ''] = texts.earlierRow.split('{date}');
-  const rows = [...replies].reverse().map((reply) => {
-    const values = { count: reply.attachments, size: sizeText(frame.language, reply.sizeBytes) };
-    return html`<li>${fill(before, values)}${timeOf(frame.language, reply.atMs)}${fill(after, values)}</li>`;
+  const t = portalTexts(frame.language);
+  const rows = replies.toReversed().map(({ atMs, attachments: count, sizeBytes }) => {
+    const text = t('earlierRow', { count, size: sizeText(frame.language, sizeBytes) });
+    return html`<li>${withDate(frame.language, text, atMs)}</li>`;
   });
   return page(
     frame,
-    texts.earlierTitle,
-    html`${rows.length === 0 ? html`<p>${texts.earlierNone}</p>` : html`<ul>${rows}</ul>`}
-<p><a href="${ownPage(frame, view)}reply">${texts.back}</a></p>
+    t('earlierTitle'),
+    html`${rows.length === 0 ? html`<p>${t('earlierNone')}</p>` : html`<ul>${rows}</ul>`}
+<p><a href="${ownPage(frame, view)}reply">${t('back')}</a></p>
 ${ways(frame, view)}`,
   );
 }
 
-/** Where the pages of this letter lie. */
+export function changePage(frame: Frame, form: PasswordForm): string {
+  const t = portalTexts(frame.language);
+  return chooseForm(
+    frame,
+    { title: t('common.changePasswordTitle'), lead: t('changeLead'), button: t('common.changePassword') },
+    form,
+  );
+}
+
+/** The base URL of this message's pages. */
 const ownPage = ({ root }: Frame, { letter }: ValidView): string => `${root}letter/${letter}/`;
 
 function ways(frame: Frame, view: ValidView): Html {
-  const texts = TEXTS[frame.language];
+  const t = portalTexts(frame.language);
   const own = ownPage(frame, view);
   return html`<nav class="ways">
-<a href="${own}earlier">${texts.earlierTitle}</a>
-<a href="${own}password">${texts.changeTitle}</a>
-<form method="post" action="${own}sign-out"><input type="hidden" name="token" value="${view.formToken}"><button type="submit" class="quiet">${texts.signOut}</button></form>
+<a href="${own}earlier">${t('earlierTitle')}</a>
+<a href="${own}password">${t('common.changePasswordTitle')}</a>
+<form method="post" action="${own}sign-out">${signOutButton(frame, view.formToken)}</form>
 </nav>`;
 }

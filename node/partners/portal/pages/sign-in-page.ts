@@ -1,8 +1,10 @@
 /** Before sign-in: the password of the conversation, or a plain word why there is no way in. */
 
-import { alertBox, type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+import { alertBox, type Frame, page, unsentText, withDate } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
-import { fill, TEXTS, waitText } from '#node/partners/page-kit/texts/languages.ts';
+import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import { lockedText } from '#node/partners/page-kit/texts.ts';
+import { portalTexts } from './texts.ts';
 
 export type SignInTrouble = { readonly kind: 'wrong' } | { readonly kind: 'locked'; readonly waitMs: number };
 
@@ -12,51 +14,53 @@ export function signInPage(
   { chosenAtMs }: { readonly chosenAtMs: number | null },
   trouble: SignInTrouble | null,
 ): string {
-  const texts = TEXTS[frame.language];
-  const [before = '', after = ''] = texts.signInChosen.split('{date}');
+  const t = portalTexts(frame.language);
+
   const lead =
-    chosenAtMs === null
-      ? html`${texts.signInLead}`
-      : html`${before}${timeOf(frame.language, chosenAtMs)}${after}`;
+    chosenAtMs === null ? html`${t('signInLead')}` : withDate(frame.language, t('signInChosen'), chosenAtMs);
   return page(
     frame,
-    texts.signInTitle,
-    html`${trouble === null ? null : alertBox(troubleText(frame, trouble))}
+    t('signInTitle'),
+    html`${trouble === null ? null : alertBox(troubleText(frame, trouble, t('wrongPassword')))}
 <p>${lead}</p>
 <form method="post" class="stack">
-<label for="password">${texts.password}</label>
+<label for="password">${t('common.password')}</label>
 <input id="password" name="password" type="password" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="512" aria-describedby="spelling" required autofocus>
-<p id="spelling" class="hint">${texts.signInHint}</p>
-<button type="submit">${texts.open}</button>
+<p id="spelling" class="hint">${t('signInHint')}</p>
+<button type="submit">${t('common.continue')}</button>
 </form>`,
   );
 }
 
 /** Behind the password: the code that was mailed. `pending`: what the desk wants back with it. */
 export function codePage(frame: Frame, pending: string, trouble: SignInTrouble | null): string {
-  const texts = TEXTS[frame.language];
+  const t = portalTexts(frame.language);
   return page(
     frame,
-    texts.codeTitle,
-    html`${trouble === null ? null : alertBox(troubleText(frame, trouble, texts.codeWrong))}
-<p>${texts.codeLead}</p>
+    t('codeTitle'),
+    html`${trouble === null ? null : alertBox(troubleText(frame, trouble, t('wrongCode')))}
+<p>${t('codeLead')}</p>
 <form method="post" action="${frame.root}code" class="stack">
 <input type="hidden" name="pending" value="${pending}">
-<label for="code">${texts.code}</label>
+<label for="code">${t('code')}</label>
 <input id="code" name="code" type="text" inputmode="numeric" autocomplete="one-time-code" maxlength="20" required autofocus>
-<button type="submit">${texts.open}</button>
+<button type="submit">${t('common.continue')}</button>
 </form>`,
   );
 }
 
-function troubleText({ language }: Frame, trouble: SignInTrouble, wrong?: string): string {
-  const texts = TEXTS[language];
-  switch (trouble.kind) {
-    case 'wrong':
-      return wrong ?? texts.wrong;
-    case 'locked':
-      return fill(texts.locked, { time: waitText(texts, trouble.waitMs) });
-  }
+const troubleText = ({ language }: Frame, trouble: SignInTrouble, wrongText: string): string =>
+  trouble.kind === 'locked' ? lockedText(language, trouble.waitMs) : wrongText;
+
+/** `sender` wrote the message that is waiting for a password. */
+export function invitationPage(frame: Frame, sender: string, form: PasswordForm): string {
+  const t = portalTexts(frame.language);
+  const lead = t('inviteLead', { sender });
+  return chooseForm(
+    frame,
+    { title: t('common.choosePasswordTitle'), lead, button: t('common.choosePassword') },
+    form,
+  );
 }
 
 export type DeadEnd =
@@ -77,15 +81,12 @@ const ENDS: readonly DeadEnd[] = ['signedOut', 'ended', 'changed'];
 
 /** A page with nothing to do on it. `message`: what was written and could not be sent; its writer has no other copy. */
 export function deadEndPage(frame: Frame, kind: DeadEnd, message = ''): string {
-  const texts = TEXTS[frame.language];
+  const t = portalTexts(frame.language);
   const attribute = ENDS.includes(kind) ? new Html(' data-draft="ended"') : null;
-  const kept = html`<div class="stack"><label for="written">${texts.yourText}</label>
-<textarea id="written" rows="12" readonly>
-${message}</textarea></div>`;
   return page(
     frame,
-    texts[`${kind}Title`],
-    html`<p${attribute}>${texts[`${kind}Text`]}</p>
-${message === '' ? null : kept}`,
+    t(`outcomes.${kind}.title`),
+    html`<p${attribute}>${t(`outcomes.${kind}.text`)}</p>
+${message === '' ? null : unsentText(frame, message)}`,
   );
 }

@@ -3,29 +3,39 @@
  * session, and goes through here as it is.
  */
 import { randomBytes } from 'node:crypto';
-import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
-import { serveAssets } from '#node/partners/page-kit/serve-assets.ts';
-import { isLanguage } from '#node/partners/page-kit/texts/languages.ts';
 import { pdfSignInPage } from '#node/partners/webmail/pages/pdf-sign-in-page.ts';
 import { goingOnPage, type SignInTrouble, signInPage } from '#node/partners/webmail/pages/sign-in-page.ts';
 import { welcomePage } from '#node/partners/webmail/pages/welcome-page.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { INVITATION_ROUTE, readInvitation } from '#node/partners/webmail/protocol/invitation-link.ts';
-import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
-import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import type { BegunSession, DoorCalls, DoorStart } from './door-calls.ts';
 import { giveBack, isWritten } from './give-back.ts';
 import { openSession, passOn } from './pass-on.ts';
-import { serveMailboxAssets } from './serve-mailbox-assets.ts';
 import { canonicalAddress, hiddenNetwork, mailboxOf, visitors } from './visitor.ts';
+import { type FastifyReply, type FastifyRequest } from 'fastify';
+import { isLanguage } from '#domain/kernel/language.ts';
+import {
+  BROWSER_CONNECTIONS,
+  createPublicApp,
+  serveAssets,
+  serveStatic,
+  UPLOAD_TIMEOUT_MS,
+} from '#node/partners/page-kit/app.ts';
+import {
+  acceptForms,
+  pathOf,
+  rejectCrossSitePosts,
+  rootOf,
+  sendError,
+  sendPage,
+} from '#node/partners/page-kit/http.ts';
 
 const FORM_BYTES_MAX = 64 * 1024;
 const PASSWORD_CHARS_MAX = 1000;
-const REQUEST_TIMEOUT_MS = 600_000; // 25 MB over 350 kbit/s: a phone in the country.
-const HTML = 'text/html; charset=utf-8';
+const ASSET_MAX_AGE_SECONDS = 3600;
 /** Asks for the password of a PDF. */
 const OF_PDF = /^pdf\/[0-9a-f]{32}\/[A-Za-z0-9._-]{1,250}$/;
 /** Places of this server, never another host. */
@@ -42,50 +52,36 @@ type Shared = Awaited<ReturnType<DoorCalls['shared']>>;
 type Begun = Awaited<ReturnType<DoorCalls['begin']>>;
 
 export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log): Promise<void> {
-  const { certificate, behindTls, trustedProxies } = start;
-  const isTls = certificate !== null || behindTls;
-  const options = {
-    bodyLimit: FORM_BYTES_MAX,
-    requestTimeout: REQUEST_TIMEOUT_MS,
-    trustProxy: trustedProxies.length > 0 ? [...trustedProxies] : false,
-  };
-  const https = certificate && { ...certificate, minVersion: 'TLSv1.2' as const };
-  const app = (https ? fastify({ ...options, https }) : fastify(options)) as unknown as FastifyInstance;
-  const isProxied = behindTls || trustedProxies.length > 0;
-  // A browser has six; an office may have many people at it behind one address.
-  new OpenConnections({ most: 2000, perNetwork: isProxied ? Number.POSITIVE_INFINITY : 500 }).admitThoseOf(
-    app.server,
-  );
+  const { certificate } = start;
+  const isTls = certificate !== null || start.behindTls;
+  const app = createPublicApp({
+    certificate,
+    isTls,
+    proxy: start,
+    connections: BROWSER_CONNECTIONS,
+    limits: { bodyLimit: FORM_BYTES_MAX, requestTimeout: UPLOAD_TIMEOUT_MS },
+  });
   const { browserOf, mailboxOfPdf, setBrowser, forget, languageOf, setLanguage } = visitors(isTls);
   const sessionOf = async (request: FastifyRequest): Promise<BegunSession | null> => {
     const browser = browserOf(request);
     return browser === '' ? null : parent.call<BegunSession | null>('session', { browser });
   };
 
-  app.addHook('onRequest', async (request, reply) => {
-    reply.headers({ ...securityHeaders(isTls, null), 'cache-control': 'no-store' });
-    const site = request.headers['sec-fetch-site'];
-    const isForeign = site !== undefined && site !== 'same-origin' && site !== 'none';
-    if (isForeign && request.method !== 'GET') return reply.code(403).type('text/plain').send('forbidden\n');
-  });
+  rejectCrossSitePosts(app);
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
     // Its text may quote what somebody has typed.
     if (status >= 500) log.error({ fault: error.name, route: request.routeOptions.url }, 'request failed');
-    return reply
-      .code(status)
-      .type('text/plain')
-      .send(status >= 500 ? 'internal error\n' : 'bad request\n');
+    return sendError(reply, status);
   });
   serveAssets(app);
-  serveMailboxAssets(app);
-  app.get('/healthz', async () => ({ ok: true }));
+  for (const name of ['mailbox.css', 'mailbox.js', 'passkey.js'])
+    serveStatic(app, new URL(`../assets/${name}`, import.meta.url), ASSET_MAX_AGE_SECONDS);
 
   async function frameOf(request: FastifyRequest, here: string | null): Promise<Frame> {
     const language = languageOf(request);
     const shared = await parent.call<Shared>('shared', {});
-    const folders = (request.url.split('?')[0] ?? '').split('/').length - 2;
-    const root = (['./', '../'] as const)[folders] ?? '../../';
+    const root = rootOf(request);
     return { language, look: shared?.looks[language] ?? PLAIN_LOOK, root, here };
   }
 
@@ -99,10 +95,7 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
     const isOfPdf = MAILBOX_NAME.test(form.address);
     const here = isOfPdf ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
     const frame = await frameOf(request, here);
-    return reply
-      .code(status)
-      .type(HTML)
-      .send((isOfPdf ? pdfSignInPage : signInPage)(frame, form, trouble));
+    return sendPage(reply, status, (isOfPdf ? pdfSignInPage : signInPage)(frame, form, trouble));
   }
 
   async function signIn(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
@@ -141,10 +134,10 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
 
   /** Somebody without a session. */
   async function arrive(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
-    const place = (request.url.split('?')[0] ?? '').slice(1);
+    const place = pathOf(request).slice(1);
     const next = NEXT.test(place) ? place : 'inbox';
     if (isFromElsewhere(request))
-      return reply.type(HTML).send(goingOnPage(await frameOf(request, null), next));
+      return sendPage(reply, 200, goingOnPage(await frameOf(request, null), next));
     const isOld = browserOf(request) !== '';
     return signInAgain(
       request,
@@ -157,14 +150,10 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
   }
 
   app.register(async (forms) => {
-    forms.addContentTypeParser(
-      'application/x-www-form-urlencoded',
-      { parseAs: 'string' },
-      (_request, body, done) => done(null, new URLSearchParams(body.toString())),
-    );
+    acceptForms(forms);
     forms.addHook('preHandler', async (request, reply) => {
       if (request.method === 'POST' && !(request.body instanceof URLSearchParams))
-        return reply.code(400).type('text/plain').send('bad request\n');
+        return sendError(reply, 400);
     });
     forms.get('/', async (request, reply) =>
       (await sessionOf(request)) ? reply.redirect('./inbox', 303) : arrive(request, reply),
@@ -182,7 +171,7 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
     forms.get<{ Params: { token: string } }>(INVITATION_ROUTE, async (request, reply) => {
       const invited = readInvitation(request.params.token);
       if (!invited) return reply.redirect('../', 303);
-      return reply.type(HTML).send(welcomePage(await frameOf(request, null), invited));
+      return sendPage(reply, 200, welcomePage(await frameOf(request, null), invited));
     });
     for (const [place, kind] of ENDS)
       forms.get(place, async (request, reply) => {

@@ -2,8 +2,10 @@
  * A text that was written without a script, and sent after the session had ended. The browser has no other copy of it: it gets the text
  * back in a form that keeps it as a draft, once the partner has signed in again in another window.
  */
+
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import { readFields } from '#node/partners/page-kit/upload.ts';
 import { textBackPage } from '#node/partners/webmail/pages/text-back-page.ts';
 
@@ -28,7 +30,7 @@ export async function giveBack(
   reading += 1;
   try {
     const fields = await readFields(request.raw, request.headers);
-    return reply.code(401).type('text/html; charset=utf-8').send(textBackPage(frame, fields));
+    return sendPage(reply, 401, textBackPage(frame, fields));
   } finally {
     reading -= 1;
   }

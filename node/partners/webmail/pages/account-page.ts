@@ -1,9 +1,8 @@
 /** A partner's own account: password, second factor, where somebody is or was signed in, and its end. */
-import { alertBox, type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+
+import { alertBox, type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { fill, TEXTS } from '#node/partners/page-kit/texts/languages.ts';
-import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
-import { SECOND_FACTOR_TEXTS } from '#node/partners/webmail/texts/second-factor-texts.ts';
+import { webmailTexts } from './texts.ts';
 import { ways } from './ways.ts';
 
 export interface ShownSignIn {
@@ -24,18 +23,18 @@ export function accountPage(
   formToken: string,
 ): string {
   const { root, language } = frame;
-  const texts = ACCOUNT_TEXTS[language];
+  const t = webmailTexts(language);
   return page(
     frame,
-    texts.accountTitle,
-    html`<p>${fill(texts.accountLead, { address })}</p>
+    t('account.accountTitle'),
+    html`<p>${t('account.accountLead', { address })}</p>
 <ul>
-<li><a href="${root}password">${TEXTS[language].changeTitle}</a></li>
-<li><a href="${root}account/second">${SECOND_FACTOR_TEXTS[language].title}</a></li>
-<li><a href="${root}account/delete">${texts.deleteTitle}</a></li>
+<li><a href="${root}password">${t('common.changePasswordTitle')}</a></li>
+<li><a href="${root}account/second">${t('twoFactor.title')}</a></li>
+<li><a href="${root}account/delete">${t('account.deleteTitle')}</a></li>
 </ul>
-<h2>${texts.signInsTitle}</h2>
-<p class="hint">${texts.signInsLead}</p>
+<h2>${t('account.signInsTitle')}</h2>
+<p class="hint">${t('account.signInsLead')}</p>
 <ul>${signIns.map((one) => signInRow(frame, one, formToken))}</ul>
 ${ways(frame, formToken)}`,
   );
@@ -46,33 +45,33 @@ function signInRow(
   { id, atMs, browser, system, peer, state }: ShownSignIn,
   formToken: string,
 ): Html {
-  const texts = ACCOUNT_TEXTS[frame.language];
+  const t = webmailTexts(frame.language);
   const name =
     browser === ''
-      ? texts.unknownBrowser
+      ? t('account.unknownBrowser')
       : system === ''
         ? browser
-        : fill(texts.browserOn, { browser, system });
-  const stateText = { here: texts.thisSession, open: texts.open, ended: '' }[state];
+        : t('account.browserOn', { browser, system });
+  const stateText = { here: t('account.thisSession'), open: t('account.stillSignedIn'), ended: '' }[state];
   return html`<li><p>${timeOf(frame.language, atMs)}<br>${name}, ${peer}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
 ${
   state === 'open'
-    ? html`<form method="post" action="${frame.root}account/end"><input type="hidden" name="token" value="${formToken}"><input type="hidden" name="id" value="${id}"><button type="submit" class="quiet">${texts.endSession}</button></form>`
+    ? html`<form method="post" action="${frame.root}account/end">${tokenField(formToken)}<input type="hidden" name="id" value="${id}"><button type="submit" class="quiet">${t('account.endSession')}</button></form>`
     : null
 }</li>`;
 }
 
 export function deletePage(frame: Frame, formToken: string, isWrong: boolean): string {
-  const texts = ACCOUNT_TEXTS[frame.language];
+  const t = webmailTexts(frame.language);
   return page(
     frame,
-    texts.deleteTitle,
-    html`${isWrong ? alertBox(texts.currentWrong) : null}
-<p>${texts.deleteLead}</p>
+    t('account.deleteTitle'),
+    html`${isWrong ? alertBox(t('account.wrongCurrentPassword')) : null}
+<p>${t('account.deleteLead')}</p>
 <form method="post" class="stack">
-<input type="hidden" name="token" value="${formToken}">
+${tokenField(formToken)}
 ${passwordField(frame)}
-<button type="submit">${texts.deleteButton}</button>
+<button type="submit">${t('account.deleteButton')}</button>
 </form>
 ${ways(frame, formToken)}`,
   );
@@ -80,11 +79,11 @@ ${ways(frame, formToken)}`,
 
 /** The one in use. */
 export function passwordField({ language }: Frame, id = 'password', name = 'password'): Html {
-  return html`<label for="${id}">${ACCOUNT_TEXTS[language].currentPassword}</label>
+  return html`<label for="${id}">${webmailTexts(language)('account.currentPassword')}</label>
 <input id="${id}" name="${name}" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" required>`;
 }
 
 export function deletedPage(frame: Frame): string {
-  const { deletedTitle, deletedText } = ACCOUNT_TEXTS[frame.language];
-  return page({ ...frame, here: null }, deletedTitle, html`<p>${deletedText}</p>`);
+  const t = webmailTexts(frame.language);
+  return page({ ...frame, here: null }, t('account.deletedTitle'), html`<p>${t('account.deletedText')}</p>`);
 }

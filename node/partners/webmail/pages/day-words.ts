@@ -1,6 +1,7 @@
 /** Days as people say them. In UTC, as the server knows no other place; the script makes them those of the reader's. */
 
 import type { Language } from '#domain/kernel/language.ts';
+import { localeOf } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 
@@ -8,7 +9,7 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 
 function format(language: Language, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
   const key = language + JSON.stringify(options);
-  const known = formats.get(key) ?? new Intl.DateTimeFormat(language === 'en' ? 'en-GB' : language, options);
+  const known = formats.get(key) ?? new Intl.DateTimeFormat(localeOf(language), options);
   formats.set(key, known);
   return known;
 }

@@ -1,13 +1,12 @@
 /** A list of letters: what came, or what was sent. */
+
 import type { Language } from '#domain/kernel/language.ts';
-import { type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { type Frame, page, tokenField } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
-import { fill } from '#node/partners/page-kit/texts/languages.ts';
 import type { Box, ListedLetter } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
-import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
-import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 import { dayHtml, dayWords } from './day-words.ts';
+import { webmailTexts } from './texts.ts';
 import { ways } from './ways.ts';
 
 /** The end of a letter is told when it is this near. */
@@ -30,21 +29,26 @@ export interface LetterList {
 }
 
 export function letterListPage(frame: Frame, list: LetterList): string {
-  const texts = MAILBOX_TEXTS[frame.language];
+  const t = webmailTexts(frame.language);
   const { box, letters, search, isEmpty, formToken } = list;
-  const nothing = search === null ? (box === 'inbox' ? texts.empty : texts.nothingSent) : texts.notFound;
+  const nothing =
+    search === null
+      ? box === 'inbox'
+        ? t('mailbox.empty')
+        : t('mailbox.nothingSent')
+      : t('mailbox.noResults');
   return page(
     frame,
-    texts[box],
+    t(`mailbox.${box}`),
     html`${isEmpty ? null : searchForm(frame, list)}
-${search === null ? null : html`<p role="status">${fill(texts.found, { count: search.found })} · <a href="./${box}">${texts.showAll}</a></p>`}
+${search === null ? null : html`<p role="status">${t('mailbox.found', { count: search.found })} · <a href="./${box}">${t('mailbox.showAll')}</a></p>`}
 ${
   letters.length === 0
     ? html`<p class="nothing">${nothing}</p>`
     : html`<form method="post" action="./delete">
-<input type="hidden" name="token" value="${formToken}">
+${tokenField(formToken)}
 <ul class="letters">${letters.map((letter) => letterRow(frame, list, letter))}</ul>
-<button type="submit" class="quiet chosen">${texts.deleteSelected}</button>
+<button type="submit" class="quiet chosen">${t('mailbox.deleteSelected')}</button>
 </form>`
 }
 ${pageLinks(frame.language, list)}
@@ -53,11 +57,11 @@ ${ways(frame, formToken)}`,
 }
 
 const searchForm = ({ language }: Frame, { box, search }: LetterList): Html => {
-  const texts = MAILBOX_TEXTS[language];
+  const t = webmailTexts(language);
   return html`<form class="search" role="search" action="./${box}">
-<label for="q">${texts.search}</label>
-<input id="q" name="q" type="search" maxlength="200" placeholder="${texts.searchHint}" value="${search?.words ?? ''}">
-<button type="submit" class="quiet">${texts.search}</button>
+<label for="q">${t('mailbox.search')}</label>
+<input id="q" name="q" type="search" maxlength="200" placeholder="${t('mailbox.searchHint')}" value="${search?.words ?? ''}">
+<button type="submit" class="quiet">${t('mailbox.search')}</button>
 </form>`;
 };
 
@@ -66,26 +70,26 @@ function letterRow(
   { box, nowMs, waiting }: LetterList,
   { row, header }: ListedLetter,
 ): Html {
-  const texts = MAILBOX_TEXTS[language];
-  const subject = header.subject || texts.noSubject;
+  const t = webmailTexts(language);
+  const subject = header.subject || t('mailbox.noSubject');
   const isUnread = box === 'inbox' && isNew(row);
   const ends = row.expiresAtMs !== null && row.expiresAtMs - nowMs < ENDING_MS ? row.expiresAtMs : null;
   const state = [
-    row.answeredAtMs === undefined ? '' : texts.answered,
-    waiting.includes(row.name) ? WRITING_TEXTS[language].onItsWay : '',
-    ends === null ? '' : fill(texts.until, { day: dayWords(language, ends, nowMs) }),
+    row.answeredAtMs === undefined ? '' : t('mailbox.replied'),
+    waiting.includes(row.name) ? t('compose.pending') : '',
+    ends === null ? '' : t('mailbox.expires', { day: dayWords(language, ends, nowMs) }),
   ]
     .filter((one) => one !== '')
     .join(' · ');
   const people =
     box === 'inbox' ? header.from : [header.to, header.cc].filter((one) => one !== '').join(', ');
   return html`<li${isUnread ? html` class="new"` : null}>
-<input type="checkbox" name="letter" value="${row.name}" aria-label="${fill(texts.select, { subject })}">
+<input type="checkbox" name="letter" value="${row.name}" aria-label="${t('mailbox.select', { subject })}">
 <a href="${root}letters/${row.name}">
 <span class="who"><bdi>${namesIn(people)}</bdi></span>
 ${dayHtml(language, header.atMs, nowMs)}
-<span class="subject">${isUnread ? html`<strong class="mark">${texts.isNew}</strong> ` : null}<bdi>${subject}</bdi></span>
-${header.files > 0 ? html`<span class="clip">${CLIP}<span class="unseen">${fill(texts.fileCount, { count: header.files })}</span></span>` : null}
+<span class="subject">${isUnread ? html`<strong class="mark">${t('mailbox.isNew')}</strong> ` : null}<bdi>${subject}</bdi></span>
+${header.files > 0 ? html`<span class="clip">${CLIP}<span class="unseen">${t('mailbox.fileCount', { count: header.files })}</span></span>` : null}
 ${state === '' ? null : html`<span class="state">${state}</span>`}
 </a></li>`;
 }
@@ -98,15 +102,15 @@ const CLIP = new Html(
 const namesIn = (people: string): string => people.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
 
 function pageLinks(language: Language, { box, page, pages, search }: LetterList): Html {
-  const texts = MAILBOX_TEXTS[language];
+  const t = webmailTexts(language);
   if (pages <= 1) return html``;
   const to = (number: number): string => {
     const asked = new URLSearchParams({ ...(search && { q: search.words }), page: String(number) });
     return `./${box}?${asked}`;
   };
-  return html`<nav class="pages" aria-label="${texts.pages}">
-${page > 1 ? html`<a href="${to(page - 1)}" rel="prev">${texts.newer}</a>` : html`<span></span>`}
+  return html`<nav class="pages" aria-label="${t('mailbox.pages')}">
+${page > 1 ? html`<a href="${to(page - 1)}" rel="prev">${t('mailbox.newer')}</a>` : html`<span></span>`}
 <span>${page} / ${pages}</span>
-${page < pages ? html`<a href="${to(page + 1)}" rel="next">${texts.older}</a>` : html`<span></span>`}
+${page < pages ? html`<a href="${to(page + 1)}" rel="next">${t('mailbox.older')}</a>` : html`<span></span>`}
 </nav>`;
 }

@@ -1,17 +1,15 @@
 /** One letter, and what is asked about letters. */
+
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { sizeInWords } from '#domain/partners/pdf/date-words.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
-import { type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+import { type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { fill } from '#node/partners/page-kit/texts/languages.ts';
 import { canBeLookedAt } from '#node/partners/webmail/mailbox/file-headers.ts';
 import type { LetterParts } from '#node/partners/webmail/mailbox/letter-parts.ts';
-import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
-import { PDF_LETTER_TEXTS } from '#node/partners/webmail/texts/pdf-letter-texts.ts';
-import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 import { partsInPage, rowsHtml } from './letter-parts-html.ts';
+import { webmailTexts } from './texts.ts';
 import { ways } from './ways.ts';
 
 interface ShownFile {
@@ -38,7 +36,7 @@ export interface ShownLetter {
 }
 
 export function letterPage(frame: Frame, letter: ShownLetter): string {
-  const texts = MAILBOX_TEXTS[frame.language];
+  const t = webmailTexts(frame.language);
   const labels = PDF_LABELS[frame.language];
   const { header, name, files, text, showsInternet } = letter;
   const people: [string, string][] = [
@@ -57,13 +55,13 @@ export function letterPage(frame: Frame, letter: ShownLetter): string {
   const holdsBack = text?.parts.some((part) => part.kind === 'html' && part.clean.holdsBack) ?? false;
   return page(
     frame,
-    header.subject || texts.noSubject,
+    header.subject || t('mailbox.noSubject'),
     html`${rowsHtml(people)}
 <p class="hint">${timeOf(frame.language, header.atMs)}</p>
-${holdsBack ? html`<div class="held"><p>${texts.picturesHeld}</p><a class="button" href="./${name}?pictures=1">${texts.showPictures}</a></div>` : null}
-<article>${text === null ? html`<p>${texts.unreadable}</p>` : partsInPage(text.parts, frame.language, places)}
+${holdsBack ? html`<div class="held"><p>${t('mailbox.imagesBlocked')}</p><a class="button" href="./${name}?pictures=1">${t('mailbox.showImages')}</a></div>` : null}
+<article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : partsInPage(text.parts, frame.language, places)}
 ${text?.parts.length === 0 ? html`<p class="hint">${labels.emptyMessage}</p>` : null}
-${text && text.cutTexts.length > 0 ? html`<p class="hint">${texts.cutText}</p>` : null}</article>
+${text && text.cutTexts.length > 0 ? html`<p class="hint">${t('mailbox.truncated')}</p>` : null}</article>
 ${filesHtml(frame, letter)}
 ${actions(frame, letter)}
 ${neighbours(frame, letter)}
@@ -72,7 +70,7 @@ ${ways(frame, letter.formToken, !letter.ofPdf)}`,
 }
 
 function filesHtml({ language }: Frame, { name, files }: ShownLetter): Html {
-  const texts = MAILBOX_TEXTS[language];
+  const t = webmailTexts(language);
   if (files.length === 0) return html``;
   const size = sizeInWords(
     files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
@@ -81,36 +79,35 @@ function filesHtml({ language }: Frame, { name, files }: ShownLetter): Html {
   const rows = files.map((file, number) => {
     const place = `./${name}/files/${number}`;
     const look = canBeLookedAt(file)
-      ? html`<a href="${place}?look=1" target="_blank" rel="noopener" aria-label="${texts.look}: ${file.name}">${texts.look}</a>`
+      ? html`<a href="${place}?look=1" target="_blank" rel="noopener" aria-label="${t('mailbox.view')}: ${file.name}">${t('mailbox.view')}</a>`
       : null;
     return html`<li><span><bdi>${file.name}</bdi> <span class="hint">${sizeInWords(file.sizeBytes, language)}</span></span>
-<span class="ways-of-file">${look}<a href="${place}" download aria-label="${texts.save}: ${file.name}">${texts.save}</a></span></li>`;
+<span class="ways-of-file">${look}<a href="${place}" download aria-label="${t('mailbox.save')}: ${file.name}">${t('mailbox.save')}</a></span></li>`;
   });
-  return html`<section aria-labelledby="files"><h2 id="files">${texts.files}</h2><ul class="attached">${rows}</ul>
-${files.length > 1 ? html`<p><a class="button" href="./${name}/files.zip" download>${fill(texts.saveAll, { size })}</a></p>` : null}</section>`;
+  return html`<section aria-labelledby="files"><h2 id="files">${t('mailbox.files')}</h2><ul class="attached">${rows}</ul>
+${files.length > 1 ? html`<p><a class="button" href="./${name}/files.zip" download>${t('mailbox.saveAll', { size })}</a></p>` : null}</section>`;
 }
 
 function actions({ language }: Frame, { name, formToken, text, ofPdf, header }: ShownLetter): Html {
-  const texts = MAILBOX_TEXTS[language];
-  const writing = WRITING_TEXTS[language];
+  const t = webmailTexts(language);
   const post = (place: string, words: string): Html =>
-    html`<li><form method="post" action="./${name}/${place}"><input type="hidden" name="token" value="${formToken}"><button type="submit" class="link">${words}</button></form></li>`;
-  return html`<section class="actions" aria-label="${texts.actions}">
+    html`<li><form method="post" action="./${name}/${place}">${tokenField(formToken)}<button type="submit" class="link">${words}</button></form></li>`;
+  return html`<section class="actions" aria-label="${t('mailbox.actions')}">
 ${
   ofPdf
     ? answerOfPdf(language, header)
     : name.startsWith('m.')
-      ? html`<p class="answers"><a class="button strong" href="./${name}/answer">${writing.answer}</a>
-<a class="button" href="./${name}/answer?all=1">${writing.answerAll}</a>
-<a class="button" href="./${name}/forward">${writing.forward}</a></p>`
+      ? html`<p class="answers"><a class="button strong" href="./${name}/answer">${t('compose.reply')}</a>
+<a class="button" href="./${name}/answer?all=1">${t('compose.replyAll')}</a>
+<a class="button" href="./${name}/forward">${t('compose.forward')}</a></p>`
       : null
 }
-<details><summary>${texts.more}</summary><ul>
-${name.startsWith('m.') ? post('unread', texts.setNew) : null}
-${text === null ? null : html`<li><a href="./${name}/print" target="_blank" rel="noopener">${texts.print}</a></li>`}
-<li><a href="./${name}/message.eml" download>${texts.saveMail}</a></li>
-${text === null || ofPdf ? null : html`<li><a href="./${name}/pdf">${texts.savePdf}</a></li>`}
-<li><a href="./${name}/delete">${texts.remove}</a></li>
+<details><summary>${t('mailbox.more')}</summary><ul>
+${name.startsWith('m.') ? post('unread', t('mailbox.markUnread')) : null}
+${text === null ? null : html`<li><a href="./${name}/print" target="_blank" rel="noopener">${t('mailbox.print')}</a></li>`}
+<li><a href="./${name}/message.eml" download>${t('mailbox.saveMessage')}</a></li>
+${text === null || ofPdf ? null : html`<li><a href="./${name}/pdf">${t('mailbox.savePdf')}</a></li>`}
+<li><a href="./${name}/delete">${t('mailbox.delete')}</a></li>
 </ul></details></section>`;
 }
 
@@ -118,15 +115,15 @@ ${text === null || ofPdf ? null : html`<li><a href="./${name}/pdf">${texts.saveP
 const answerOfPdf = (language: Frame['language'], { answerAt }: LetterHeader): Html | null =>
   answerAt === undefined
     ? null
-    : html`<p class="answers"><a class="button strong" href="${answerAt}">${WRITING_TEXTS[language].answer}</a></p>
-<p class="hint">${PDF_LETTER_TEXTS[language].answerHint}</p>`;
+    : html`<p class="answers"><a class="button strong" href="${answerAt}">${webmailTexts(language)('compose.reply')}</a></p>
+<p class="hint">${webmailTexts(language)('pdf.replyHint')}</p>`;
 
 function neighbours({ language }: Frame, { newer, older }: ShownLetter): Html {
-  const texts = MAILBOX_TEXTS[language];
+  const t = webmailTexts(language);
   if (newer === null && older === null) return html``;
-  return html`<nav class="pages" aria-label="${texts.neighbours}">
-${newer === null ? html`<span></span>` : html`<a href="./${newer}" rel="prev">${texts.newerOne}</a>`}
-${older === null ? html`<span></span>` : html`<a href="./${older}" rel="next">${texts.olderOne}</a>`}
+  return html`<nav class="pages" aria-label="${t('mailbox.neighbours')}">
+${newer === null ? html`<span></span>` : html`<a href="./${newer}" rel="prev">${t('mailbox.newerMessage')}</a>`}
+${older === null ? html`<span></span>` : html`<a href="./${older}" rel="next">${t('mailbox.olderMessage')}</a>`}
 </nav>`;
 }
 
@@ -136,31 +133,30 @@ export function deletePage(
   letters: readonly { readonly name: string; readonly subject: string }[],
   formToken: string,
 ): string {
-  const texts = MAILBOX_TEXTS[frame.language];
-  const title =
-    letters.length === 1 ? texts.removeTitle : fill(texts.removeManyTitle, { count: letters.length });
+  const t = webmailTexts(frame.language);
+  const title = t('mailbox.deleteTitle', { count: letters.length });
   return page(
     frame,
     title,
-    html`<ul>${letters.map(({ subject }) => html`<li><bdi>${subject || texts.noSubject}</bdi></li>`)}</ul>
-<p>${texts.removeText}</p>
+    html`<ul>${letters.map(({ subject }) => html`<li><bdi>${subject || t('mailbox.noSubject')}</bdi></li>`)}</ul>
+<p>${t('mailbox.deleteWarning')}</p>
 <form method="post" action="${frame.root}delete">
-<input type="hidden" name="token" value="${formToken}">
+${tokenField(formToken)}
 <input type="hidden" name="sure" value="1">
 ${letters.map(({ name }) => html`<input type="hidden" name="letter" value="${name}">`)}
-<p class="answers"><button type="submit">${texts.remove}</button>
-<a class="button" href="${frame.root}${letters.length === 1 ? `letters/${letters[0]?.name ?? ''}` : 'inbox'}">${texts.keep}</a></p>
+<p class="answers"><button type="submit">${t('mailbox.delete')}</button>
+<a class="button" href="${frame.root}${letters.length === 1 ? `letters/${letters[0]?.name ?? ''}` : 'inbox'}">${t('mailbox.keep')}</a></p>
 </form>`,
   );
 }
 
 /** Its file, or that of a draft. */
 export function damagedPage(frame: Frame): string {
-  const { damagedTitle, damagedText } = MAILBOX_TEXTS[frame.language];
-  return page(frame, damagedTitle, html`<p>${damagedText}</p>`);
+  const t = webmailTexts(frame.language);
+  return page(frame, t('mailbox.damagedTitle'), html`<p>${t('mailbox.damagedText')}</p>`);
 }
 
 export function noLetterPage(frame: Frame): string {
-  const { noLetterTitle, noLetterText } = MAILBOX_TEXTS[frame.language];
-  return page(frame, noLetterTitle, html`<p>${noLetterText}</p>`);
+  const t = webmailTexts(frame.language);
+  return page(frame, t('mailbox.notFoundTitle'), html`<p>${t('mailbox.notFoundText')}</p>`);
 }

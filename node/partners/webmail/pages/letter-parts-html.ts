@@ -1,12 +1,13 @@
 /** The parts of a letter as HTML: within its page, where foreign HTML stands in frames, and as one page for printing. */
+
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { LetterPart } from '#node/partners/webmail/mailbox/letter-parts.ts';
-import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
 import { textHtml } from './text-html.ts';
+import { webmailTexts } from './texts.ts';
 
 /** In pixels, where no script tells the real height. */
 const FRAME_HEIGHT_MIN = 160;
@@ -33,7 +34,7 @@ export function partsInPage(
     if (part.kind === 'html') {
       number += 1;
       const height = frameHeight(part.clean.heightPx);
-      return html`<iframe class="foreign${part.clean.hasColours ? ' coloured' : ''}" src="${places.frame(number)}" height="${height}" title="${MAILBOX_TEXTS[language].textOfMessage}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
+      return html`<iframe class="foreign${part.clean.hasColours ? ' coloured' : ''}" src="${places.frame(number)}" height="${height}" title="${webmailTexts(language)('mailbox.textOfMessage')}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
     }
     if (part.kind !== 'picture') return ownHtml(part, language);
     const source = places.picture(part.entity);
@@ -59,7 +60,7 @@ export function partsInOne(
 function ownHtml(part: Exclude<LetterPart, { kind: 'html' | 'picture' }>, language: Language): Html {
   if (part.kind === 'text') return textHtml(part.lines);
   if (part.kind === 'invitation') return html`<div class="event">${rowsHtml(part.rows)}</div>`;
-  return html`<h2 class="forwarded"><span>${PDF_LABELS[language].forwarded}</span> <bdi>${part.subject || MAILBOX_TEXTS[language].noSubject}</bdi></h2>
+  return html`<h2 class="forwarded"><span>${PDF_LABELS[language].forwarded}</span> <bdi>${part.subject || webmailTexts(language)('mailbox.noSubject')}</bdi></h2>
 ${rowsHtml(part.rows)}`;
 }
 

@@ -2,13 +2,11 @@
 
 import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
-import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
+import { webmailTexts } from './texts.ts';
 
 export function mailboxNav({ language, root, here }: Pick<Frame, 'language' | 'root' | 'here'>): Html {
-  const texts = MAILBOX_TEXTS[language];
-  const { drafts, write } = WRITING_TEXTS[language];
+  const t = webmailTexts(language);
   const way = (place: 'inbox' | 'sent' | 'drafts' | 'write', words: string): Html =>
     html`<a href="${root}${place}"${here === place ? html` aria-current="page"` : null}>${words}</a>`;
-  return html`<nav class="lists inner" aria-label="${texts.lists}">${way('inbox', texts.inbox)}${way('sent', texts.sent)}${way('drafts', drafts)}${way('write', write)}</nav>`;
+  return html`<nav class="lists inner" aria-label="${t('mailbox.lists')}">${way('inbox', t('mailbox.inbox'))}${way('sent', t('mailbox.sent'))}${way('drafts', t('compose.drafts'))}${way('write', t('compose.newMessage'))}</nav>`;
 }

@@ -1,7 +1,9 @@
 /** A form that the script fills with what the browser says of a passkey (node/partners/webmail/assets/passkey.js). */
+
 import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { SECOND_FACTOR_TEXTS } from '#node/partners/webmail/texts/second-factor-texts.ts';
+import { webmailTexts } from './texts.ts';
 
 export interface PasskeyQuestion {
   readonly act: 'make' | 'use';
@@ -20,14 +22,14 @@ export function passkeyForm(
   { act, challenge, rpId, known, account, user }: PasskeyQuestion,
   button: string,
 ): Html {
-  const texts = SECOND_FACTOR_TEXTS[language];
+  const t = webmailTexts(language);
   const action = act === 'use' ? 'second' : 'account/passkey';
-  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${known.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${look.organisation}" data-failed="${texts.passkeyFailed}">
-<input type="hidden" name="token" value="${formToken}">
+  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${known.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${look.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
+${tokenField(formToken)}
 <input type="hidden" name="passkey" value="">
 <button type="submit">${button}</button>
 <p role="status"></p>
 </form>
-<noscript><p class="hint">${texts.needsScript}</p></noscript>
+<noscript><p class="hint">${t('twoFactor.needsScript')}</p></noscript>
 <script src="${root}passkey.js" defer></script>`;
 }

@@ -1,12 +1,11 @@
 /** Setting up the second step behind the password, and taking it off. */
-import { alertBox, type Frame, page, timeOf } from '#node/partners/page-kit/frame.ts';
+
+import { alertBox, type Frame, page, tokenField, withDate } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { fill } from '#node/partners/page-kit/texts/languages.ts';
 import type { SecondFactor } from '#node/partners/webmail/second-factor/second-factor.ts';
-import { ACCOUNT_TEXTS } from '#node/partners/webmail/texts/account-texts.ts';
-import { SECOND_FACTOR_TEXTS } from '#node/partners/webmail/texts/second-factor-texts.ts';
 import { passwordField } from './account-page.ts';
 import { type PasskeyQuestion, passkeyForm } from './passkey-form.ts';
+import { webmailTexts } from './texts.ts';
 import { ways } from './ways.ts';
 
 export function secondFactorPage(
@@ -16,37 +15,40 @@ export function secondFactorPage(
   formToken: string,
   trouble: 'password' | 'passkey' | null,
 ): string {
-  const texts = SECOND_FACTOR_TEXTS[frame.language];
-  const told = { password: ACCOUNT_TEXTS[frame.language].currentWrong, passkey: texts.passkeyFailed };
-  const [before = '', after = ''] = texts.since.split('{date}');
-  const since = (atMs: number): Html => html`<p>${before}${timeOf(frame.language, atMs)}${after}</p>`;
-  const remove = (what: string, label: string): Html => html`<details><summary>${texts.remove}</summary>
-<form method="post" action="${frame.root}account/remove" class="stack" aria-label="${texts.remove}: ${label}">
-<input type="hidden" name="token" value="${formToken}"><input type="hidden" name="what" value="${what}">
-<p class="hint">${texts.removeLead}</p>
+  const t = webmailTexts(frame.language);
+  const told = { password: t('account.wrongCurrentPassword'), passkey: t('twoFactor.passkeyFailed') };
+
+  const since = (atMs: number): Html => html`<p>${withDate(frame.language, t('twoFactor.since'), atMs)}</p>`;
+  const remove = (
+    what: string,
+    label: string,
+  ): Html => html`<details><summary>${t('twoFactor.remove')}</summary>
+<form method="post" action="${frame.root}account/remove" class="stack" aria-label="${t('twoFactor.remove')}: ${label}">
+${tokenField(formToken)}<input type="hidden" name="what" value="${what}">
+<p class="hint">${t('twoFactor.removeLead')}</p>
 ${passwordField(frame, `password-${what}`)}
-<button type="submit">${texts.remove}</button></form></details>`;
+<button type="submit">${t('twoFactor.remove')}</button></form></details>`;
   return page(
     frame,
-    texts.title,
+    t('twoFactor.title'),
     html`${trouble && alertBox(told[trouble])}
-<p>${texts.lead}</p>
-<h2>${texts.app}</h2>
+<p>${t('twoFactor.lead')}</p>
+<h2>${t('twoFactor.app')}</h2>
 ${
   app
-    ? html`${since(app.atMs)}${remove('app', texts.app)}`
-    : html`<p>${texts.appOff}</p><p><a href="${frame.root}account/app">${texts.setUpApp}</a></p>`
+    ? html`${since(app.atMs)}${remove('app', t('twoFactor.app'))}`
+    : html`<p>${t('twoFactor.appOff')}</p><p><a href="${frame.root}account/app">${t('twoFactor.setUpApp')}</a></p>`
 }
-<h2>${texts.passkeys}</h2>
-<p>${texts.passkeysLead}</p>
-<ul>${passkeys.map(({ atMs }, i) => html`<li>${since(atMs)}${remove(String(i), `${texts.passkeys} ${i + 1}`)}</li>`)}</ul>
-${passkeyForm(frame, formToken, question, texts.addPasskey)}
+<h2>${t('twoFactor.passkeys')}</h2>
+<p>${t('twoFactor.passkeysLead')}</p>
+<ul>${passkeys.map(({ atMs }, i) => html`<li>${since(atMs)}${remove(String(i), `${t('twoFactor.passkeys')} ${i + 1}`)}</li>`)}</ul>
+${passkeyForm(frame, formToken, question, t('twoFactor.addPasskey'))}
 ${
   app === null && passkeys.length === 0
     ? null
-    : html`<h2>${texts.recoveryTitle}</h2>
-<p>${fill(texts.recoveryLeft, { count: recovery.length })}</p>
-<form method="post" action="${frame.root}account/recovery"><input type="hidden" name="token" value="${formToken}"><button type="submit" class="quiet">${texts.newRecovery}</button></form>`
+    : html`<h2>${t('twoFactor.recoveryTitle')}</h2>
+<p>${t('twoFactor.recoveryLeft', { count: recovery.length })}</p>
+<form method="post" action="${frame.root}account/recovery">${tokenField(formToken)}<button type="submit" class="quiet">${t('twoFactor.newRecovery')}</button></form>`
 }
 ${ways(frame, formToken)}`,
   );
@@ -59,31 +61,31 @@ export function appPage(
   formToken: string,
   isWrong: boolean,
 ): string {
-  const texts = SECOND_FACTOR_TEXTS[frame.language];
+  const t = webmailTexts(frame.language);
   return page(
     frame,
-    texts.setUpApp,
-    html`${isWrong ? alertBox(texts.appWrong) : null}
-<p>${texts.scanLead}</p>
-<p><img src="${picture}" width="240" height="240" alt="${texts.qrCode}"></p>
-<p>${texts.typedKey}: <code>${(secret.match(/.{4}/g) ?? []).join(' ')}</code></p>
+    t('twoFactor.setUpApp'),
+    html`${isWrong ? alertBox(t('twoFactor.appWrong')) : null}
+<p>${t('twoFactor.scanLead')}</p>
+<p><img src="${picture}" width="240" height="240" alt="${t('twoFactor.qrCode')}"></p>
+<p>${t('twoFactor.typedKey')}: <code>${(secret.match(/.{4}/g) ?? []).join(' ')}</code></p>
 <form method="post" action="${frame.root}account/app" class="stack">
-<input type="hidden" name="token" value="${formToken}">
-<label for="code">${texts.codeOfApp}</label>
+${tokenField(formToken)}
+<label for="code">${t('twoFactor.appCode')}</label>
 <input id="code" name="code" type="text" inputmode="numeric" autocomplete="one-time-code" maxlength="12" required>
-<button type="submit">${texts.finish}</button>
+<button type="submit">${t('twoFactor.finish')}</button>
 </form>
 ${ways(frame, formToken)}`,
   );
 }
 
 export function recoveryPage(frame: Frame, codes: readonly string[]): string {
-  const texts = SECOND_FACTOR_TEXTS[frame.language];
+  const t = webmailTexts(frame.language);
   return page(
     { ...frame, here: null },
-    texts.recoveryTitle,
-    html`<p>${texts.recoveryShown}</p>
+    t('twoFactor.recoveryTitle'),
+    html`<p>${t('twoFactor.recoveryShown')}</p>
 <ul>${codes.map((code) => html`<li><code>${code}</code></li>`)}</ul>
-<p><a href="${frame.root}account/second">${texts.written}</a></p>`,
+<p><a href="${frame.root}account/second">${t('twoFactor.recoverySaved')}</a></p>`,
   );
 }

@@ -1,9 +1,9 @@
 /** Behind the password: a code of the app, of a mail or for recovery, or a passkey. */
-import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+
+import { alertBox, type Frame, page, signOutButton, tokenField } from '#node/partners/page-kit/frame.ts';
 import { html } from '#node/partners/page-kit/html.ts';
-import { TEXTS } from '#node/partners/page-kit/texts/languages.ts';
-import { SECOND_FACTOR_TEXTS } from '#node/partners/webmail/texts/second-factor-texts.ts';
 import { type PasskeyQuestion, passkeyForm } from './passkey-form.ts';
+import { webmailTexts } from './texts.ts';
 
 export interface SecondStep {
   readonly formToken: string;
@@ -14,23 +14,29 @@ export interface SecondStep {
   readonly isWrong: boolean;
 }
 
+const LEADS = {
+  app: 'appLead',
+  recovery: 'recoveryLead',
+  mail: 'emailLead',
+  mailAway: 'emailDelayed',
+} as const;
+
 export function secondStepPage(frame: Frame, { formToken, code, passkey, isWrong }: SecondStep): string {
-  const texts = SECOND_FACTOR_TEXTS[frame.language];
-  const common = TEXTS[frame.language];
-  const { appLead: app, recoveryLead: recovery, mailLead: mail, mailAway } = texts;
+  const t = webmailTexts(frame.language);
+
   return page(
     frame,
-    texts.stepTitle,
-    html`${isWrong ? alertBox(texts.wrong) : null}
-${passkey && passkeyForm(frame, formToken, passkey, texts.usePasskey)}
-<p>${{ app, recovery, mail, mailAway }[code]}</p>
+    t('twoFactor.stepTitle'),
+    html`${isWrong ? alertBox(t('twoFactor.wrong')) : null}
+${passkey && passkeyForm(frame, formToken, passkey, t('twoFactor.usePasskey'))}
+<p>${t(`twoFactor.${LEADS[code]}`)}</p>
 <form method="post" action="${frame.root}second" class="stack">
-<input type="hidden" name="token" value="${formToken}">
-<label for="code">${texts.code}</label>
+${tokenField(formToken)}
+<label for="code">${t('twoFactor.code')}</label>
 <input id="code" name="code" type="text" autocomplete="one-time-code" autocapitalize="none" spellcheck="false" maxlength="40" required>
-<button type="submit">${common.open}</button>
+<button type="submit">${t('common.continue')}</button>
 </form>
-${code === 'app' || code === 'recovery' ? html`<p class="hint">${texts.allLost}</p>` : null}
-<form method="post" action="${frame.root}sign-out" class="ways"><input type="hidden" name="token" value="${formToken}"><button type="submit" class="quiet">${common.signOut}</button></form>`,
+${code === 'app' || code === 'recovery' ? html`<p class="hint">${t('twoFactor.allLost')}</p>` : null}
+<form method="post" action="${frame.root}sign-out" class="ways">${signOutButton(frame, formToken)}</form>`,
   );
 }

@@ -1,14 +1,14 @@
 /** Writing a message: to whom, about what, and the form that it shares with the portal. */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type AnswerFormFacts, answerForm, type ReplyLimits } from '#node/partners/page-kit/compose-form.ts';
 import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { TEXTS } from '#node/partners/page-kit/texts/languages.ts';
-import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 import type { AboutLetter } from '#node/partners/webmail/writing/about-letter.ts';
 import type { DraftPlace } from '#node/partners/webmail/writing/drafts.ts';
 import type { Person } from '#node/partners/webmail/writing/known-people.ts';
 import type { WrittenForm } from '#node/partners/webmail/writing/written-form.ts';
+import { webmailTexts } from './texts.ts';
 import { ways } from './ways.ts';
 
 export interface WritePage {
@@ -33,16 +33,17 @@ export interface WritePage {
 
 const SHOWN_PEOPLE = 5;
 
-const TITLES = { new: 'write', answer: 'answer', all: 'answerAll', forward: 'forward' } as const;
+const TITLES = { new: 'newMessage', answer: 'reply', all: 'replyAll', forward: 'forward' } as const;
 
 export function writePage(
   frame: Frame,
   { form, people, about, draft, told, done, ...rest }: WritePage,
 ): string {
-  const texts = WRITING_TEXTS[frame.language];
-  const title = texts[TITLES[form.kind]];
+  const t = webmailTexts(frame.language);
+  const title = t(`compose.${TITLES[form.kind]}`);
   const isNobody = people.length === 0 && form.to.length === 0;
-  if (isNobody) return page(frame, title, html`<p>${texts.nobody}</p>${ways(frame, rest.sessionToken)}`);
+  if (isNobody)
+    return page(frame, title, html`<p>${t('compose.noContacts')}</p>${ways(frame, rest.sessionToken)}`);
   const [only] = people;
   const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
   const others = people.filter(({ address }) => !to.some(isSame(address)));
@@ -50,24 +51,29 @@ export function writePage(
 <input type="hidden" name="about" value="${form.about}">
 <input type="hidden" name="draft" value="${draft.name}">
 <input type="hidden" name="version" value="${draft.version}">
-${choiceOf({ name: 'to', legend: texts.to, people, chosen: to, more: texts.morePeople })}
-${choiceOf({ name: 'cc', legend: texts.copyTo, people: others, chosen: form.cc, more: texts.morePeople })}
-<label for="subject">${TEXTS[frame.language].subject}</label>
+${choiceOf({ name: 'to', legend: t('compose.to'), people, chosen: to, more: t('compose.moreRecipients') })}
+${choiceOf({ name: 'cc', legend: t('compose.cc'), people: others, chosen: form.cc, more: t('compose.moreRecipients') })}
+<label for="subject">${t('common.subject')}</label>
 <input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
-  const below = html`<button type="submit" class="quiet" formaction="./draft">${texts.keepDraft}</button>
-<p class="hint" id="draft-state" role="status">${texts.draftNote}</p>`;
+  const below = html`<button type="submit" class="quiet" formaction="./draft">${t('compose.saveDraft')}</button>
+<p class="hint" id="draft-state" role="status">${t('compose.draftNote')}</p>`;
   const facts: AnswerFormFacts = {
     action: `./write?kind=${form.kind}&about=${form.about}`,
-    ...{ formToken: rest.formToken, submission: rest.submission, message: form.message, ended: texts.ended },
+    ...{
+      formToken: rest.formToken,
+      submission: rest.submission,
+      message: form.message,
+      ended: t('compose.signedOut'),
+    },
     ...{ letter: `${form.kind} ${form.about} ${draft.name}`, session: rest.owner, above, below },
-    draft: { place: './draft', kept: texts.draftKept, apart: texts.draftApart },
+    draft: { place: './draft', kept: t('compose.draftSaved'), apart: t('compose.draftConflict') },
   };
   return page(
     frame,
     title,
     html`${told === null ? null : alertBox(told)}${done === null ? null : html`<p role="status">${done}</p>`}
 ${answerForm(frame, rest.limits, facts)}
-${about === null ? null : along(texts, about)}
+${about === null ? null : along(frame, about)}
 ${ways(frame, rest.sessionToken)}`,
   );
 }
@@ -105,11 +111,9 @@ function choiceOf({ name, legend, people, chosen, more }: Choice): Html {
   return html`<fieldset class="people"><legend>${legend}</legend>${first.map(row(true))}${rest}</fieldset>`;
 }
 
-function along(
-  texts: (typeof WRITING_TEXTS)['en'],
-  { quoted, enclosed }: Pick<AboutLetter, 'quoted' | 'enclosed'>,
-): Html {
+function along({ language }: Frame, { quoted, enclosed }: Pick<AboutLetter, 'quoted' | 'enclosed'>): Html {
+  const t = webmailTexts(language);
   const files = enclosed.map(({ name }) => html`<li><bdi>${name}</bdi></li>`);
-  return html`${files.length === 0 ? null : html`<h2>${texts.enclosed}</h2><ul>${files}</ul>`}
-<details><summary>${texts.quoted}</summary><pre class="quoted">${quoted.trim()}</pre></details>`;
+  return html`${files.length === 0 ? null : html`<h2>${t('compose.forwardedFiles')}</h2><ul>${files}</ul>`}
+<details><summary>${t('compose.quoted')}</summary><pre class="quoted">${quoted.trim()}</pre></details>`;
 }

@@ -4,7 +4,9 @@
  *
  * On the line: length of the JSON (four octets, big endian), JSON, the sealed mail.
  */
+
 import { z } from 'zod';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { passwordLockSchema } from '#domain/partners/webmail/password-lock.ts';
 
 /** Of one mail on the line, with what stands in front of it. */
@@ -29,7 +31,7 @@ export const mailboxRecordSchema = z.strictObject({
   isClosed: z.boolean(),
   /** Grows with each change of the account: of two records of one series the later one counts. */
   changes: z.number().int().nonnegative(),
-  language: z.enum(['en', 'de', 'nl', 'fr']),
+  language: z.enum(LANGUAGES),
   /** For letters that went out as PDF: opened by the PDF's password, which is not changed here. */
   ofPdf: z.literal(true).optional(),
   /** Grows when the second step is removed from inside: one that was set up before is dropped. Absent: that never happened. */

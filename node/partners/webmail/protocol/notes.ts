@@ -2,7 +2,9 @@
  * What a webmail server has to say to the gateways beside the answers of partners: small facts about one mailbox, sealed to the same
  * key and taken in the same way. A field is only ever added.
  */
+
 import { z } from 'zod';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { ABOUT_LETTER, ITEM_NAME, MAILBOX_NAME } from './delivery.ts';
 
 const about = { mailbox: z.string().regex(MAILBOX_NAME), atMs: z.number().int().nonnegative() };
@@ -36,13 +38,13 @@ export const noteSchema = z.discriminatedUnion('note', [
     server: z.string().max(100),
     found: z.enum(['unread', 'read', 'gone']),
   }),
-  z.strictObject({ note: z.literal('language'), ...about, language: z.enum(['en', 'de', 'nl', 'fr']) }),
+  z.strictObject({ note: z.literal('language'), ...about, language: z.enum(LANGUAGES) }),
   /** The second proof of somebody who has given the right password: it is mailed to the owner. */
   z.strictObject({
     note: z.literal('code'),
     ...about,
     code: z.string().regex(/^\d{8}$/),
-    language: z.enum(['en', 'de', 'nl', 'fr']),
+    language: z.enum(LANGUAGES),
   }),
   /** By its owner. */
   z.strictObject({ note: z.literal('closed'), ...about }),

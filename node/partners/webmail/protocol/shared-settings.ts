@@ -1,6 +1,7 @@
 /** What the gateways tell their webmail servers beside the mails: how pages look, what is allowed, whom answers are sealed to. */
+
 import { z } from 'zod';
-import { LANGUAGES } from '#node/partners/page-kit/texts/languages.ts';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 
 const lookSchema = z.strictObject({
   organisation: z.string().max(300),

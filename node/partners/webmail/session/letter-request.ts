@@ -1,6 +1,8 @@
 /** A request about one letter: it is open for as long as the answer takes. */
+
 import { Readable } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import type { OpenLetter } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { copied } from '#node/partners/webmail/mailbox/zip-stream.ts';
 import { noLetterPage } from '#node/partners/webmail/pages/letter-pages.ts';
@@ -47,7 +49,4 @@ export const isOpenedByReader = ({ headers }: Pick<FastifyRequest, 'headers'>): 
   ['document', undefined].includes(headers['sec-fetch-dest'] as string | undefined);
 
 export const noLetter = (session: Session, request: FastifyRequest, reply: FastifyReply): FastifyReply =>
-  reply
-    .code(404)
-    .type('text/html; charset=utf-8')
-    .send(noLetterPage(session.frame(request, null)));
+  sendPage(reply, 404, noLetterPage(session.frame(request, null)));

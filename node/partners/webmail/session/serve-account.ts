@@ -1,11 +1,12 @@
 /** The partner's account: where somebody is signed in, the way out, and the end of the account. */
+
 import type { FastifyInstance } from 'fastify';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import { accountPage, deletedPage, deletePage } from '#node/partners/webmail/pages/account-page.ts';
 import { formOf, type Session } from './session.ts';
 import type { ListedSignIn } from './session-calls.ts';
 import { browserNames, openSignIn } from './sign-in-facts.ts';
 
-const HTML = 'text/html; charset=utf-8';
 const SESSION_ID = /^[0-9a-f]{16}$/;
 
 export function serveAccount(app: FastifyInstance, session: Session): void {
@@ -20,7 +21,7 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
       return [{ id, atMs, peer: facts.peer, ...browserNames(facts.browser), state }];
     });
     const frame = session.frame(request, 'account');
-    return reply.type(HTML).send(accountPage(frame, session.start.address, signIns, formToken));
+    return sendPage(reply, 200, accountPage(frame, session.start.address, signIns, formToken));
   });
 
   app.post('/account/end', async (request, reply) => {
@@ -31,19 +32,16 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
   });
 
   app.get('/account/delete', async (request, reply) =>
-    reply.type(HTML).send(deletePage(session.frame(request, 'account/delete'), formToken, false)),
+    sendPage(reply, 200, deletePage(session.frame(request, 'account/delete'), formToken, false)),
   );
 
   app.post('/account/delete', async (request, reply) => {
     const form = formOf(request, session);
     const frame = session.frame(request, 'account/delete');
     if (!form || !(await session.isPassword(form.get('password') ?? '')))
-      return reply
-        .code(403)
-        .type(HTML)
-        .send(deletePage(frame, formToken, true));
+      return sendPage(reply, 403, deletePage(frame, formToken, true));
     await parent.call('closeAccount', {});
     session.endAfter(reply);
-    return reply.type(HTML).send(deletedPage(frame));
+    return sendPage(reply, 200, deletedPage(frame));
   });
 }

@@ -1,15 +1,15 @@
 /** Drafts: kept while somebody writes, listed, removed. */
+
 import type { FastifyInstance } from 'fastify';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import { readFields } from '#node/partners/page-kit/upload.ts';
 import { draftsPage, otherAccountPage } from '#node/partners/webmail/pages/written-pages.ts';
-import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 import { placeIn } from '#node/partners/webmail/writing/drafts.ts';
 import { type Writing, writingOf } from '#node/partners/webmail/writing/open-writing.ts';
 import { readForm } from '#node/partners/webmail/writing/written-form.ts';
+import { webmailTexts } from '../pages/texts.ts';
 import { formOf, type Session } from './session.ts';
 import { languageOf, type WritingPages } from './writing-pages.ts';
-
-const HTML = 'text/html; charset=utf-8';
 
 /** `app` hands over forms with files unread. */
 export function serveDrafts(app: FastifyInstance, session: Session, pages: WritingPages): void {
@@ -21,14 +21,14 @@ export function serveDrafts(app: FastifyInstance, session: Session, pages: Writi
     const form = readForm(fields);
     if (!form || fields.get('token') !== pages.formToken()) {
       const page = otherAccountPage(session.frame(request, null), fields.get('message') ?? '');
-      return reply.code(422).type(HTML).send(page);
+      return sendPage(reply, 422, page);
     }
     const draft = placeIn(fields);
     try {
       const { place, isApart } = await writing().drafts.keep(draft, form);
       if (request.headers.accept === 'application/json') return { ...place, isApart };
-      const texts = WRITING_TEXTS[languageOf(request)];
-      const done = isApart ? texts.draftApart : texts.draftKept;
+      const t = webmailTexts(languageOf(request));
+      const done = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
       const letter = await pages.about(request, form);
       const shown = await pages.show(request, reply, 200, { form, draft: place, about: letter, done });
       letter?.close();
@@ -42,7 +42,7 @@ export function serveDrafts(app: FastifyInstance, session: Session, pages: Writi
 
   app.get('/drafts', async (request, reply) => {
     const list = await writing().drafts.list();
-    return reply.type(HTML).send(draftsPage(session.frame(request, null), list, session.formToken));
+    return sendPage(reply, 200, draftsPage(session.frame(request, null), list, session.formToken));
   });
 
   app.post('/drafts', async (request, reply) => {

@@ -1,4 +1,5 @@
 /** What a partner takes along from a letter: its files, or the letter itself. */
+
 import type { FastifyInstance } from 'fastify';
 import { safeName } from '#domain/partners/pdf/attachment-name.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
@@ -6,7 +7,7 @@ import { letterFiles } from '#node/partners/webmail/mailbox/letter-files.ts';
 import { letterParts } from '#node/partners/webmail/mailbox/letter-parts.ts';
 import { readLetter } from '#node/partners/webmail/mailbox/read-letter.ts';
 import { zipStream } from '#node/partners/webmail/mailbox/zip-stream.ts';
-import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
+import { webmailTexts } from '../pages/texts.ts';
 import { type Asked, noLetter, withLetter } from './letter-request.ts';
 import type { Session } from './session.ts';
 
@@ -30,7 +31,7 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
       const read = readLetter(letter.octets);
       if (!read) return noLetter(session, request, reply);
       const text = await letterParts(read, { language, showsInternet: false });
-      const name = `${MAILBOX_TEXTS[language].zipName}.zip`;
+      const name = `${webmailTexts(language)('mailbox.zipName')}.zip`;
       const files = letterFiles(read, text, language);
       return reply
         .headers(fileHeaders({ name, type: 'application/zip' }, false))
@@ -40,8 +41,8 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
 
   app.get<Asked>('/letters/:name/message.eml', (request, reply) =>
     withLetter(session, request, reply, async ({ header, octets }, stream) => {
-      const { noSubject } = MAILBOX_TEXTS[session.frame(request, null).language];
-      const name = safeName(`${header.subject || noSubject}.eml`, 'message.eml');
+      const t = webmailTexts(session.frame(request, null).language);
+      const name = safeName(`${header.subject || t('mailbox.noSubject')}.eml`, 'message.eml');
       return reply
         .headers(fileHeaders({ name, type: 'message/rfc822' }, false))
         .send(stream(octets.chunks()));

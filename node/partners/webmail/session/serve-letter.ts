@@ -1,7 +1,9 @@
 /** A letter's page, the HTML in its frames, and the page for printing. */
+
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import { documentHeaders, documentOctets } from '#node/partners/webmail/mailbox/letter-document.ts';
 import { letterFiles } from '#node/partners/webmail/mailbox/letter-files.ts';
 import { letterParts } from '#node/partners/webmail/mailbox/letter-parts.ts';
@@ -48,7 +50,7 @@ export function serveLetter(app: FastifyInstance, session: Session): void {
         files: read && text ? letterFiles(read, text, frame.language) : [],
         fileOf: (picture) => read?.content.attachments.findIndex(({ entity }) => entity === picture) ?? -1,
       });
-      return reply.header('content-security-policy', PAGE_POLICY).type('text/html; charset=utf-8').send(page);
+      return sendPage(reply.header('content-security-policy', PAGE_POLICY), 200, page);
     }),
   );
 

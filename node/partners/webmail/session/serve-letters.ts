@@ -1,5 +1,7 @@
 /** The lists of letters, and all that a letter's own pages need. */
+
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import type { Box } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { letterSearch } from '#node/partners/webmail/mailbox/search-letters.ts';
 import { letterListPage } from '#node/partners/webmail/pages/letter-list-page.ts';
@@ -25,7 +27,7 @@ const one = (value: string | string[] | undefined): string =>
 export function serveLetters(app: FastifyInstance, session: Session): void {
   const serveBox = (box: Box): void => {
     app.get<{ Querystring: Asked }>(`/${box}`, async (request, reply) =>
-      reply.type('text/html; charset=utf-8').send(await listPage(box, request, request.query)),
+      sendPage(reply, 200, await listPage(box, request, request.query)),
     );
   };
 

@@ -2,14 +2,13 @@
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { KEY_FILE_BYTES_MAX } from '#domain/partners/webmail/written.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import { ownKeyPage, ownKeySentPage } from '#node/partners/webmail/pages/own-key-page.ts';
 import { newUploadId } from '#node/partners/webmail/writing/drafts.ts';
 import { type Writing, writingOf } from '#node/partners/webmail/writing/open-writing.ts';
 import { ownKeyProblem } from '#node/partners/webmail/writing/own-key.ts';
 import type { Session } from './session.ts';
 import { writingPages } from './writing-pages.ts';
-
-const HTML = 'text/html; charset=utf-8';
 
 export function serveOwnKey(root: FastifyInstance, session: Session): void {
   const { start, parent, formToken } = session;
@@ -24,36 +23,29 @@ export function serveOwnKey(root: FastifyInstance, session: Session): void {
     );
 
     app.get('/own-key', async (request, reply) =>
-      reply.type(HTML).send(ownKeyPage(session.frame(request, null), formToken, null)),
+      sendPage(reply, 200, ownKeyPage(session.frame(request, null), formToken, null)),
     );
 
     app.post('/own-key', async (request, reply) => {
       const frame = session.frame(request, null);
-      const form = await formOf(request);
+      const form = await multipartFormOf(request);
       const file = form?.get('key');
       if (form?.get('token') !== formToken || !(file instanceof File))
-        return reply
-          .code(422)
-          .type(HTML)
-          .send(ownKeyPage(frame, formToken, 'unknown'));
+        return sendPage(reply, 422, ownKeyPage(frame, formToken, 'unknown'));
       const octets = new Uint8Array(await file.arrayBuffer());
       const problem = await ownKeyProblem(octets, start.address, Date.now());
-      if (problem !== null)
-        return reply
-          .code(422)
-          .type(HTML)
-          .send(ownKeyPage(frame, formToken, problem));
+      if (problem !== null) return sendPage(reply, 422, ownKeyPage(frame, formToken, problem));
       const upload = newUploadId();
       const recipients = (await pages.people()).map((person) => person.address).slice(0, 1);
       const header = { v: 1, recipients, peerAddress: start.peer } as const;
       await (await writing().files()).key(upload, header, octets);
       const isTaken = await parent.call<boolean>('sendKey', { upload });
-      return reply.type(HTML).send(ownKeySentPage(frame, formToken, isTaken));
+      return sendPage(reply, 200, ownKeySentPage(frame, formToken, isTaken));
     });
   });
 }
 
-async function formOf({ body, headers }: FastifyRequest): Promise<FormData | null> {
+async function multipartFormOf({ body, headers }: FastifyRequest): Promise<FormData | null> {
   const type = headers['content-type'] ?? '';
   return new Response(new Uint8Array(body as Buffer), { headers: { 'content-type': type } })
     .formData()

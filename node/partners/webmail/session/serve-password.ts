@@ -1,7 +1,9 @@
 /** Another password: after the first sign-in, and whenever the partner wants one. Nobody inside learns it. */
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { problemOfChosen } from '#domain/partners/pdf/password-form.ts';
-import { type PasswordForm, passwordPage } from '#node/partners/webmail/pages/password-page.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
+import { type AccountPasswordForm, passwordPage } from '#node/partners/webmail/pages/password-page.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import { formOf, type Session } from './session.ts';
 
@@ -9,7 +11,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   const { formToken, start } = session;
   const { charactersMin } = start.shared;
 
-  async function problemOf(password: string, again: string): Promise<PasswordForm['problem']> {
+  async function problemOf(password: string, again: string): Promise<AccountPasswordForm['problem']> {
     if (password !== again) return 'differ';
     const own = [session.start.address];
     const problem = problemOfChosen(password, { charactersMin, encryption: 'aes-256' }, own);
@@ -23,15 +25,16 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   function show(
     request: FastifyRequest,
     reply: FastifyReply,
-    problem: PasswordForm['problem'],
+    problem: AccountPasswordForm['problem'],
     isWrong = false,
   ): FastifyReply {
     const { mustChange: isFirst, start } = session;
     const form = { charactersMin, formToken, problem, isFirst, isWrong, address: start.address };
-    return reply
-      .code(problem || isWrong ? 422 : 200)
-      .type('text/html; charset=utf-8')
-      .send(passwordPage(session.frame(request, 'password'), form));
+    return sendPage(
+      reply,
+      problem || isWrong ? 422 : 200,
+      passwordPage(session.frame(request, 'password'), form),
+    );
   }
 
   app.get('/password', async (request, reply) => show(request, reply, null));

@@ -1,14 +1,16 @@
 /** A letter to take along as a PDF that only a password of the partner's own choice opens. */
+
 import type { FastifyInstance } from 'fastify';
 import { safeName } from '#domain/partners/pdf/attachment-name.ts';
 import { problemOfChosen } from '#domain/partners/pdf/password-form.ts';
 import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { readLetter } from '#node/partners/webmail/mailbox/read-letter.ts';
-import { MAILBOX_TEXTS } from '#node/partners/webmail/texts/mailbox-texts.ts';
+import { webmailTexts } from '../pages/texts.ts';
 import { type Asked, noLetter, withLetter } from './letter-request.ts';
 import type { Session } from './session.ts';
 
@@ -17,8 +19,12 @@ export function servePdf(app: FastifyInstance, session: Session): void {
   const { charactersMin } = start.shared;
 
   function form(frame: Frame, problem: PasswordForm['problem']): string {
-    const { savePdf: title, pdfLead: lead, save: button } = MAILBOX_TEXTS[frame.language];
-    return chooseForm(frame, { title, lead, button }, { charactersMin, problem, formToken });
+    const t = webmailTexts(frame.language);
+    return chooseForm(
+      frame,
+      { title: t('mailbox.savePdf'), lead: t('mailbox.pdfLead'), button: t('mailbox.save') },
+      { charactersMin, problem, formToken },
+    );
   }
 
   function problemOf(password: string, again: string): PasswordForm['problem'] {
@@ -28,7 +34,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
 
   app.get<Asked>('/letters/:name/pdf', (request, reply) =>
     withLetter(session, request, reply, async () =>
-      reply.type('text/html; charset=utf-8').send(form(session.frame(request, null), null)),
+      sendPage(reply, 200, form(session.frame(request, null), null)),
     ),
   );
 
@@ -40,8 +46,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
       const password = fields.get('password') ?? '';
       const problem =
         fields.get('token') === formToken ? problemOf(password, fields.get('again') ?? '') : 'differ';
-      if (problem !== null)
-        return reply.code(422).type('text/html; charset=utf-8').send(form(frame, problem));
+      if (problem !== null) return sendPage(reply, 422, form(frame, problem));
       const read = readLetter(octets);
       if (!read) return noLetter(session, request, reply);
       // Nine of ten sessions never need it, and it is larger than all else.
@@ -55,9 +60,11 @@ export function servePdf(app: FastifyInstance, session: Session): void {
         attachOriginal: false,
         nowMs: Date.now(),
       });
-      if ('refused' in made)
-        return reply.code(422).type('text/html; charset=utf-8').send(form(frame, 'odd-character'));
-      const name = safeName(`${header.subject || MAILBOX_TEXTS[language].noSubject}.pdf`, 'message.pdf');
+      if ('refused' in made) return sendPage(reply, 422, form(frame, 'odd-character'));
+      const name = safeName(
+        `${header.subject || webmailTexts(language)('mailbox.noSubject')}.pdf`,
+        'message.pdf',
+      );
       return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(made.pieces));
     }),
   );

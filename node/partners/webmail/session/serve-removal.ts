@@ -1,10 +1,13 @@
 /** Deleting letters, after a question, and calling one new again. */
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import type { ListedLetter } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { deletePage } from '#node/partners/webmail/pages/letter-pages.ts';
 import { dropCatalogue } from './keep-catalogue.ts';
 import { type Asked, noLetter } from './letter-request.ts';
 import type { Session } from './session.ts';
+import { formOf } from './session.ts';
 
 export function serveRemoval(app: FastifyInstance, session: Session): void {
   const { parent, formToken } = session;
@@ -23,7 +26,7 @@ export function serveRemoval(app: FastifyInstance, session: Session): void {
   ): FastifyReply {
     const asked = letters.map(({ row, header }) => ({ name: row.name, subject: header.subject }));
     const page = deletePage(session.frame(request, null), asked, formToken);
-    return reply.type('text/html; charset=utf-8').send(page);
+    return sendPage(reply, 200, page);
   }
 
   app.get<Asked>('/letters/:name/delete', async (request, reply) => {
@@ -32,8 +35,8 @@ export function serveRemoval(app: FastifyInstance, session: Session): void {
   });
 
   app.post('/delete', async (request, reply) => {
-    const fields = request.body as URLSearchParams;
-    if (fields.get('token') !== formToken) return reply.code(403).send();
+    const fields = formOf(request, session);
+    if (!fields) return reply.code(403).send();
     const letters = await named(fields.getAll('letter'));
     const isSent = letters[0]?.row.name.startsWith('s.') ?? false;
     if (letters.length > 0 && fields.get('sure') !== '1') return question(request, reply, letters);
@@ -43,7 +46,7 @@ export function serveRemoval(app: FastifyInstance, session: Session): void {
   });
 
   app.post<Asked>('/letters/:name/unread', async (request, reply) => {
-    if ((request.body as URLSearchParams).get('token') !== formToken) return reply.code(403).send();
+    if (!formOf(request, session)) return reply.code(403).send();
     const [letter] = await named([request.params.name]);
     if (!letter) return noLetter(session, request, reply);
     await parent.call('setNew', { name: letter.row.name, is: true });

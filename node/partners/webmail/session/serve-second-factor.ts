@@ -1,6 +1,8 @@
 /** Setting up an authenticator app, passkeys and recovery codes, and taking them off. */
+
 import { randomBytes } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import { appPage, recoveryPage, secondFactorPage } from '#node/partners/webmail/pages/second-factor-pages.ts';
 import {
   hasSecondFactor,
@@ -13,7 +15,6 @@ import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
 import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
 import { formOf, type Session } from './session.ts';
 
-const HTML = 'text/html; charset=utf-8';
 const PASSKEYS_MAX = 10;
 
 export function serveSecondFactor(app: FastifyInstance, session: Session): void {
@@ -45,10 +46,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
       formToken,
       trouble,
     );
-    return reply
-      .code(trouble ? 403 : 200)
-      .type(HTML)
-      .send(page);
+    return sendPage(reply, trouble ? 403 : 200, page);
   }
 
   /** The first one comes with recovery codes. */
@@ -63,7 +61,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     }
     const { codes, digests } = newRecoveryCodes();
     await session.setSecond({ ...factor, recovery: digests });
-    return reply.type(HTML).send(recoveryPage(session.frame(request, null), codes));
+    return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
   }
 
   async function showApp(
@@ -74,10 +72,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     const frame = session.frame(request, 'account/app');
     const issuer = frame.look.organisation || placeOf(start.shared.url).rpId;
     const picture = await qrCodeImage(totpUri(secret, issuer, session.start.address));
-    return reply
-      .code(isWrong ? 422 : 200)
-      .type(HTML)
-      .send(appPage(frame, { secret, picture }, formToken, isWrong));
+    return sendPage(reply, isWrong ? 422 : 200, appPage(frame, { secret, picture }, formToken, isWrong));
   }
 
   app.get('/account/second', async (request, reply) => show(request, reply, null));
@@ -110,7 +105,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     if (!formOf(request, session) || !hasSecondFactor(session.second())) return reply.code(403).send();
     const { codes, digests } = newRecoveryCodes();
     await session.setSecond({ ...session.second(), recovery: digests });
-    return reply.type(HTML).send(recoveryPage(session.frame(request, null), codes));
+    return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
   });
 
   app.post('/account/remove', async (request, reply) => {

@@ -1,7 +1,9 @@
 /** The second step of a sign-in: what the partner has set up, or a code by mail where the organisation asks for one. */
+
 import { randomBytes, randomInt, timingSafeEqual } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import { type SecondStep, secondStepPage } from '#node/partners/webmail/pages/second-step-page.ts';
 import { CODE_MINUTES } from '#node/partners/webmail/protocol/notes.ts';
 import {
@@ -51,10 +53,7 @@ export function serveSecondStep(app: FastifyInstance, session: Session, step: St
     const passkey =
       known.length === 0 ? null : { act: 'use' as const, challenge, rpId, known, account: '', user: '' };
     const page = secondStepPage(session.frame(request, 'second'), { formToken, code, passkey, isWrong });
-    return reply
-      .code(isWrong ? 403 : 200)
-      .type('text/html; charset=utf-8')
-      .send(page);
+    return sendPage(reply, isWrong ? 403 : 200, page);
   }
 
   /** The factor as it is then; null: wrong. */

@@ -8,7 +8,6 @@ import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
 import { readFields, takeUpload } from '#node/partners/page-kit/upload.ts';
 import { noLetterPage } from '#node/partners/webmail/pages/letter-pages.ts';
 import { otherAccountPage, sentPage } from '#node/partners/webmail/pages/written-pages.ts';
-import { WRITING_TEXTS } from '#node/partners/webmail/texts/writing-texts.ts';
 import type { AboutLetter } from '#node/partners/webmail/writing/about-letter.ts';
 import { NO_DRAFT, newUploadId, placeIn } from '#node/partners/webmail/writing/drafts.ts';
 import { isOfDomains, othersIn } from '#node/partners/webmail/writing/known-people.ts';
@@ -25,8 +24,9 @@ import { serveDrafts } from './serve-drafts.ts';
 import type { Session } from './session.ts';
 import { waitingNames } from './waiting-names.ts';
 import { languageOf, writingPages } from './writing-pages.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
+import { webmailTexts } from '../pages/texts.ts';
 
-const HTML = 'text/html; charset=utf-8';
 const UPLOADS_MAX = 10; // At the same time, in one session; some MB of memory each.
 
 export function serveWriting(root: FastifyInstance, session: Session): void {
@@ -56,7 +56,7 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
       if (asked.kind === 'forward' && letter === null) {
         const fields = await readFields(request.raw, request.headers);
         const form = { ...(readForm(fields) ?? EMPTY_FORM), kind: 'new' as const, about: '' };
-        const told = WRITING_TEXTS[languageOf(request)].letterGone;
+        const told = webmailTexts(languageOf(request))('compose.originalGone');
         return pages.show(request, reply, 422, { form, draft: placeIn(fields), about: null, told });
       }
       return await takeMail(request, reply, asked, letter);
@@ -119,7 +119,7 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
       const { problem } = uploaded;
       if (problem !== 'otherLetter') return again(problem, problem === 'unavailableText' ? 503 : 422);
       const page = otherAccountPage(session.frame(request, null), message);
-      return reply.code(422).type(HTML).send(page);
+      return sendPage(reply, 422, page);
     }
     const { submission, content } = uploaded;
     const { message: _, ...facts } = sent;
@@ -158,11 +158,7 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
       const letter = await pages.about(request, form);
       try {
         const isBegun = found !== null || form.kind === 'new';
-        if (!letter && !isBegun)
-          return reply
-            .code(404)
-            .type(HTML)
-            .send(noLetterPage(session.frame(request, null)));
+        if (!letter && !isBegun) return sendPage(reply, 404, noLetterPage(session.frame(request, null)));
         const shown =
           letter && !found && form.kind !== 'new'
             ? beginForm(form.kind, form.about, letter.header, own(), letter.replyTo)
@@ -202,7 +198,7 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
       const { to, cc } = letter?.header ?? { to: '', cc: '' };
       const people = [to, cc].filter((some) => some !== '').join(', ');
       const page = sentPage(session.frame(request, null), { people, isTaken }, session.formToken);
-      return reply.type(HTML).send(page);
+      return sendPage(reply, 200, page);
     });
 
     serveDrafts(app, session, pages);

@@ -2,6 +2,7 @@
  * The pages of one mailbox, behind the process for browsers. Nothing is served before the password was right and the second factor, if
  * there is one; and nothing but another password while the one from inside is in force.
  */
+
 import { type KeyObject, randomBytes } from 'node:crypto';
 import fastify, { type FastifyInstance } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
@@ -9,6 +10,7 @@ import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import { lockWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { html } from '#node/partners/page-kit/html.ts';
+import { acceptForms, pathOf, rootOf, sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import { type OpenMailbox, openMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { damagedPage } from '#node/partners/webmail/pages/letter-pages.ts';
 import { mailboxNav } from '#node/partners/webmail/pages/mailbox-nav.ts';
@@ -96,8 +98,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     },
     frame(request, here) {
       const language = request.headers[LANGUAGE_FIELD] as Language;
-      const folders = (request.url.split('?')[0] ?? '').split('/').length - 2;
-      const root = (['./', '../'] as const)[folders] ?? '../../';
+      const root = rootOf(request);
       const frame = { language, look: start.shared.looks[language], root, here };
       if (session.mustChange || mailbox === null) return frame;
       const more = moreOf(frame);
@@ -115,23 +116,19 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
 
   let idle = setTimeout(() => process.exit(0), HALF_OPEN_MS);
   setTimeout(() => process.exit(0), SESSION_MS_MAX).unref();
-  app.addContentTypeParser(
-    'application/x-www-form-urlencoded',
-    { parseAs: 'string' },
-    (_request, body, done) => done(null, new URLSearchParams(body.toString())),
-  );
+  acceptForms(app);
   app.addHook('onRequest', async (request, reply) => {
     if (request.headers[KEY_FIELD] !== start.key) return reply.code(403).send();
     const { url: route } = request.routeOptions; // However the place is written.
     if (route === '/open') return signIn === null ? undefined : reply.code(403).send();
     if (boxKey === null) return reply.code(403).send();
     if (route === '/sign-out') return;
-    const { root } = session.frame(request, null);
+    const root = rootOf(request);
     if (mailbox === null) return route === '/second' ? undefined : reply.redirect(`${root}second`, 303);
     clearTimeout(idle);
     idle = setTimeout(() => process.exit(0), IDLE_MS);
     if (!session.mustChange || route === '/password') return;
-    const place = request.url.split('?')[0] ?? '';
+    const place = pathOf(request);
     if (/^\/letters\/[\w.-]+$/.test(place)) session.wanted = place;
     return reply.redirect(`${root}password`, 303);
   });
@@ -141,15 +138,8 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     const isDamaged = error instanceof SealedFileError;
     const fault = isDamaged ? 'a damaged file' : error.name;
     if (status >= 500) log.error({ fault, route: request.routeOptions.url }, 'request failed');
-    if (isDamaged)
-      return reply
-        .code(status)
-        .type('text/html; charset=utf-8')
-        .send(damagedPage(session.frame(request, null)));
-    return reply
-      .code(status)
-      .type('text/plain')
-      .send(status >= 500 ? 'internal error\n' : 'bad request\n');
+    if (isDamaged) return sendPage(reply, status, damagedPage(session.frame(request, null)));
+    return sendError(reply, status);
   });
 
   /** Once: a wrong password ends the process. 202: a second factor is asked for. */

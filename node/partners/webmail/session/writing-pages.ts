@@ -2,11 +2,13 @@
  * The page on which a partner writes, for all who show it: what it offers, and the token of its form, which is the same in each session of
  * a mailbox. Whoever was signed out while writing signs in again in another window, and sends what is still in this one.
  */
+
 import { createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import { type FormProblem, problemText, type ReplyLimits } from '#node/partners/page-kit/compose-form.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { writePage } from '#node/partners/webmail/pages/write-page.ts';
 import { type AboutLetter, aboutLetter } from '#node/partners/webmail/writing/about-letter.ts';
@@ -67,7 +69,7 @@ export function writingPages(session: Session): WritingPages {
         ...{ form, draft, about, told, done, submission, limits, people: await people() },
         ...{ formToken: secret('form'), owner: secret('owner'), sessionToken: session.formToken },
       });
-      return reply.code(status).type('text/html; charset=utf-8').send(page);
+      return sendPage(reply, status, page);
     },
   };
 }

@@ -12,7 +12,7 @@ import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import { endingOf } from '#node/formats/pdf/attach.ts';
 import type { EnclosedFile } from '#node/partners/page-kit/message-upload.ts';
-import { dateTimeText } from '#node/partners/page-kit/texts/languages.ts';
+import { dateTimeText } from '#node/partners/page-kit/texts.ts';
 import { letterFiles } from '#node/partners/webmail/mailbox/letter-files.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { type ReadLetter, readLetter } from '#node/partners/webmail/mailbox/read-letter.ts';

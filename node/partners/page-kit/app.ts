@@ -1,0 +1,84 @@
+/** The HTTP server of a public site: TLS, connection limits, security headers and static files. */
+import { readFileSync } from 'node:fs';
+import fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify';
+import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
+import { securityHeaders } from '#node/platform/http/security-headers.ts';
+
+const DAY_SECONDS = 86_400;
+
+/** A browser opens six connections, and a hospital may have many users behind one address. */
+export const BROWSER_CONNECTIONS = { most: 2000, perNetwork: 500 };
+/** Enough for 25 MB at 350 kbit/s: a phone with poor reception. */
+export const UPLOAD_TIMEOUT_MS = 600_000;
+
+export interface PublicAppOptions {
+  /** Null for plain HTTP. */
+  readonly certificate: { readonly cert: string | Buffer; readonly key: string | Buffer } | null;
+  /** Clients use TLS, either to this server or to a proxy in front of it. */
+  readonly isTls: boolean;
+  readonly proxy: { readonly behindTls: boolean; readonly trustedProxies: readonly string[] };
+  /** The limit per network does not apply behind a proxy. */
+  readonly connections: { readonly most: number; readonly perNetwork: number };
+  readonly limits: Pick<FastifyServerOptions, 'bodyLimit' | 'requestTimeout' | 'routerOptions'>;
+}
+
+export function createPublicApp({
+  certificate,
+  isTls,
+  proxy,
+  connections,
+  limits,
+}: PublicAppOptions): FastifyInstance {
+  const hasProxies = proxy.trustedProxies.length > 0;
+  const options = {
+    ...limits,
+    trustProxy: hasProxies && [...proxy.trustedProxies],
+    forceCloseConnections: true,
+  };
+  const https = certificate && { ...certificate, minVersion: 'TLSv1.2' as const };
+  // The type of an HTTPS app differs only in its raw server.
+  const app = (https ? fastify({ ...options, https }) : fastify(options)) as unknown as FastifyInstance;
+  const perNetwork = proxy.behindTls || hasProxies ? Infinity : connections.perNetwork;
+  const open = new OpenConnections({ ...connections, perNetwork });
+  open.admitThoseOf(app.server);
+  app.addHook('preClose', async () => open.end());
+  const headers = { ...securityHeaders(isTls, null), 'cache-control': 'no-store' };
+  app.addHook('onRequest', async (_request, reply) => {
+    reply.headers(headers);
+  });
+  app.get('/healthz', async () => ({ ok: true }));
+  return app;
+}
+
+/** Serves a style sheet or a script under its file name. */
+export function serveStatic(app: FastifyInstance, file: URL, maxAgeSeconds: number): void {
+  const content = readFileSync(file);
+  const name = file.pathname.slice(file.pathname.lastIndexOf('/'));
+  const type = `${name.endsWith('.css') ? 'text/css' : 'text/javascript'}; charset=utf-8`;
+  app.get(name, (_request, reply) =>
+    reply.header('cache-control', `public, max-age=${maxAgeSeconds}`).type(type).send(content),
+  );
+}
+
+/** The style sheet and script of every page, and the organisation's colour. */
+export function serveAssets(app: FastifyInstance): void {
+  for (const name of ['portal.css', 'portal.js'])
+    serveStatic(app, new URL(`./assets/${name}`, import.meta.url), DAY_SECONDS);
+  app.get<{ Params: { colour: string } }>('/look/:colour(^[0-9a-f]{6}$).css', (request, reply) => {
+    const { colour } = request.params;
+    return reply
+      .header('cache-control', `public, max-age=${DAY_SECONDS}`)
+      .type('text/css; charset=utf-8')
+      .send(`:root{--brand:#${colour};--on-brand:${inkOn(colour)}}\n`);
+  });
+}
+
+/** Black or white, whichever has the better contrast (WCAG 2.2 §1.4.3, relative luminance). */
+function inkOn(colour: string): '#000' | '#fff' {
+  const [r = 0, g = 0, b = 0] = [0, 2, 4].map((at) => {
+    const value = Number.parseInt(colour.slice(at, at + 2), 16) / 255;
+    return value <= 0.04045 ? value / 12.92 : ((value + 0.055) / 1.055) ** 2.4;
+  });
+  const luminance = 0.2126 * r + 0.7152 * g + 0.0722 * b;
+  return (luminance + 0.05) / 0.05 > 1.05 / (luminance + 0.05) ? '#000' : '#fff';
+}

@@ -1,0 +1,47 @@
+/** The texts that all pages share, and sizes, durations and times in the reader's language. */
+import { type Language, localeOf } from '#domain/kernel/language.ts';
+import { type Catalogue, createTranslator, type Format } from '#domain/kernel/text/message.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import de from '#locales/de/pages.json' with { type: 'json' };
+import en from '#locales/en/pages.json' with { type: 'json' };
+import fr from '#locales/fr/pages.json' with { type: 'json' };
+import nl from '#locales/nl/pages.json' with { type: 'json' };
+
+export const pageTexts = createTranslator({ en, de, nl, fr });
+
+/** A site's own texts, together with the shared ones under `common`. */
+export function withPageTexts<C extends Catalogue>(
+  own: { readonly en: C } & Readonly<Record<Language, NoInfer<C>>>,
+): (language: Language) => Format<C & typeof en> {
+  return createTranslator<C & typeof en>({
+    en: { ...en, ...own.en },
+    de: { ...de, ...own.de },
+    nl: { ...nl, ...own.nl },
+    fr: { ...fr, ...own.fr },
+  });
+}
+
+/** A waiting time in a single unit, rounded up. */
+export function waitText(language: Language, ms: number): string {
+  const t = pageTexts(language);
+  if (ms <= 90_000) return t('common.seconds', { count: Math.ceil(ms / 1000) });
+  if (ms <= 90 * MINUTE_MS) return t('common.minutes', { count: Math.ceil(ms / MINUTE_MS) });
+  return t('common.hours', { count: Math.ceil(ms / HOUR_MS) });
+}
+
+export const lockedText = (language: Language, waitMs: number): string =>
+  pageTexts(language)('common.locked', { time: waitText(language, waitMs) });
+
+export function sizeText(language: Language, bytes: number): string {
+  const inMb = bytes >= 1024 * 1024;
+  const number = inMb ? bytes / (1024 * 1024) : Math.ceil(bytes / 1024);
+  const text = new Intl.NumberFormat(language, { maximumFractionDigits: inMb ? 1 : 0 }).format(number);
+  return `${text} ${inMb ? 'MB' : 'KB'}`;
+}
+
+/** In UTC, with the name of the zone. */
+export function dateTimeText(language: Language, atMs: number): string {
+  const date = { day: 'numeric', month: 'long', year: 'numeric' } as const;
+  const time = { hour: '2-digit', minute: '2-digit', timeZone: 'UTC', timeZoneName: 'short' } as const;
+  return new Intl.DateTimeFormat(localeOf(language), { ...date, ...time }).format(atMs);
+}
