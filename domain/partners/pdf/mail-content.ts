@@ -1,13 +1,37 @@
 /**
  * A mail as a reader sees it: heading, texts to show, pictures that belong to them, attachments.
  */
+
+import { Buffer } from 'node:buffer';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { attachmentsOf, dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { bodyText } from '#domain/formats/mime/body-text.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
 import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isolated } from '#domain/kernel/text/bidi.ts';
+
+/** A long thread has a hundred kilobytes; the markup of a newsletter one megabyte. */
+const TEXT_OCTETS_MAX = 4 * 1024 * 1024;
+
+export function textOf(octets: Octets, entity: MimeEntity): { text: string; isCut: boolean } {
+  const pieces: Uint8Array[] = [];
+  let sizeBytes = 0;
+  let isCut = false;
+  for (const piece of decodedBody(octets, entity)) {
+    const room = TEXT_OCTETS_MAX - sizeBytes;
+    isCut = piece.length > room;
+    const kept = Uint8Array.from(isCut ? piece.subarray(0, room) : piece); // A piece is only lent.
+    pieces.push(kept);
+    sizeBytes += kept.length;
+    if (isCut) break;
+  }
+  const charset = entity.contentType.parameters.get('charset') ?? '';
+  return { text: bodyText(Buffer.concat(pieces), charset, entity.contentType.value === 'text/html'), isCut };
+}
 
 export interface MailHeading {
   readonly from: string;
@@ -162,4 +186,20 @@ function addressesOf(header: Header, key: string): string {
     .map((field) => peopleIn(field.value))
     .join(', ');
   return text.length <= ADDRESSES_CHARS_MAX ? text : `${text.slice(0, ADDRESSES_CHARS_MAX)} …`;
+}
+
+/** The part that a `cid:` address names. */
+export function namedPart(source: string, byId: ReadonlyMap<string, MimeEntity>): MimeEntity | undefined {
+  if (!/^cid:/i.test(source)) return undefined;
+  const id = bareId(source.slice(4));
+  return byId.get(id) ?? byId.get(decoded(id));
+}
+
+/** RFC 2392 §2: the identifier is written as a URL. */
+function decoded(id: string): string {
+  try {
+    return decodeURIComponent(id);
+  } catch {
+    return id;
+  }
 }

@@ -7,7 +7,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
-import { textOf } from '#domain/partners/pdf/part-text.ts';
+import { textOf } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import type { TextStyle } from '#node/formats/pdf/text/model.ts';

@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { namedPart } from '#domain/partners/pdf/named-part.ts';
+import { namedPart } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfImage } from './image/image.ts';
 import { readImage } from './image/read-image.ts';
 

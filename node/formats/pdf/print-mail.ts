@@ -8,9 +8,7 @@
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { type MailContent, mailContent } from '#domain/partners/pdf/mail-content.ts';
-import { namedPart } from '#domain/partners/pdf/named-part.ts';
-import { textOf } from '#domain/partners/pdf/part-text.ts';
+import { type MailContent, mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import type { PrintEnd, PrintPages, PrintPicture } from '#node/formats/render/port.ts';

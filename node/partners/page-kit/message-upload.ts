@@ -8,10 +8,38 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import type { SealedHeader } from '#node/storage/spool/incoming-mail.ts';
+import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
 import type { ReplyLimits, ReplyProblem } from './compose-form.ts';
-import { keepField } from './keep-field.ts';
 import { type AnswerHead, AnswerMail } from './message-builder.ts';
+
+/** An answer as a sealed file of a spool (AnswerUpload). */
+const HEADER_BYTES_MAX = 64 * 1024; // Of the sealed file: some addresses and facts.
+
+export function spoolFile(
+  spool: SpoolWriter,
+  name: string,
+  header: (sizeBytes: number, files: number) => SealedHeader,
+): AnswerFile {
+  const incoming = spool.incoming(name, HEADER_BYTES_MAX);
+  return {
+    get sizeBytes() {
+      return incoming.sizeBytes;
+    },
+    push: (bytes) => incoming.push(bytes),
+    commit: (files) => spool.commit(incoming, header(incoming.sizeBytes, files)),
+    abort: () => incoming.abort(),
+  };
+}
+
+/** Fields of a form in memory: one text may be long, and nothing else is, however many there are. */
+const CHARS_MAX = 2_000; // An address, a subject, a token.
+
+export function keepField(fields: URLSearchParams, name: string, value: string): void {
+  if (name === 'message' && fields.has(name)) return;
+  fields.append(name, name === 'message' ? value : value.slice(0, CHARS_MAX));
+}
 
 /** Where the sealed octets go. */
 export interface AnswerFile {

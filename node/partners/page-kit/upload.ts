@@ -8,8 +8,7 @@
 import type { Readable } from 'node:stream';
 import { Busboy, type BusboyConfig, type BusboyHeaders } from '@fastify/busboy';
 import type { ReplyProblem } from './compose-form.ts';
-import { keepField } from './keep-field.ts';
-import { AnswerUpload, type Uploaded, type UploadParts } from './message-upload.ts';
+import { AnswerUpload, keepField, type Uploaded, type UploadParts } from './message-upload.ts';
 
 /** A text that is too long comes back whole, to be shortened: a thousand pages. */
 const KEPT_BYTES_MAX = 4 * 1024 * 1024;

@@ -6,6 +6,16 @@
 import { z } from 'zod';
 import type { KeysPort, TokenPurpose } from '#node/pki/keys/port.ts';
 
+/** Addresses of the portal that stand in PDFs and mails; the portal serves these paths. */
+const join = (portalUrl: string, path: string): string => `${portalUrl.replace(/\/+$/, '')}/${path}`;
+
+/** Behind the reply button. */
+export const answerAddress = (portalUrl: string, token: string): string => join(portalUrl, `answer/${token}`);
+
+/** Where an invited partner chooses a password. */
+export const registerAddress = (portalUrl: string, token: string): string =>
+  join(portalUrl, `register/${token}`);
+
 const linkSchema = z.strictObject({
   v: z.literal(1),
   /** Of the pair: an address, or `*`. */

@@ -10,6 +10,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type PasswordProblem, problemOfChosen } from '#domain/partners/pdf/password-form.ts';
+import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
   PDF_PASSWORD_EVENT,
   type PdfPair,
@@ -30,6 +31,7 @@ import {
   type CommandMeta,
   draftOf,
   errorCode,
+  execute,
   RETRIES_MAX,
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -164,4 +166,37 @@ async function record(
 /** State of a pair from the log itself, for a login and after a command. */
 export async function readPair(ledger: Pick<LedgerPort, 'readStream'>, pair: PairName): Promise<PdfPair> {
   return foldStream(pdfPairDecider, await ledger.readStream(pdfPairStream(pair.sender, pair.recipient)));
+}
+
+/**
+ * A partner chooses a password: after an invitation, or later in the portal in place of the one in force.
+ *
+ * What waits for it is let go by the gateway that holds it, as soon as the event is known there.
+ */
+export type RegisterResult = SetResult | { readonly kind: 'refused'; readonly refusal: 'not-invited' };
+
+/** The caller has opened the token of the invitation; the invitation itself may have ended meanwhile. */
+export async function registerPartner(
+  ports: PairPorts,
+  policy: PdfPolicy,
+  pair: PairName,
+  password: string,
+  meta: CommandMeta,
+): Promise<RegisterResult> {
+  const stream = pdfInvitationStream(pair.sender, pair.recipient);
+  const invitation = foldStream(pdfInvitationDecider, await ports.ledger.readStream(stream));
+  if (invitation.status !== 'open' || meta.atMs >= invitation.expiresAt) {
+    return { kind: 'refused', refusal: 'not-invited' };
+  }
+  const set = await setPassword(ports, policy, pair, { password, origin: 'chosen', spoolId: '' }, meta);
+  if (set.kind === 'refused') return set;
+  const accepted = { ...meta, requestId: `${meta.requestId}|accepted` };
+  await execute(
+    ports.ledger,
+    pdfInvitationDecider,
+    stream,
+    { type: 'AcceptPdfInvitation', at: meta.atMs },
+    accepted,
+  );
+  return { kind: 'done' };
 }

@@ -3,7 +3,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { answerSubject } from '#domain/mail/answer-subject.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
-import { spoolFile } from '#node/partners/page-kit/spool-file.ts';
+import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
 import { readFields, takeUpload } from '#node/partners/page-kit/upload.ts';
 import { PORTAL_LISTENER } from '#node/partners/portal/backend/port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';

@@ -1,9 +1,19 @@
 /** What the webmail servers know of an account, and how they learn of a change without a mail. */
+
+import type { Language } from '#domain/kernel/language.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { Delivery, MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type FollowingMail, type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+/** In which language a partner is spoken to: her own choice, else that of the mail domain that writes. */
+export const partnerLanguageOf = (
+  { people }: Pick<ReadModels, 'people'>,
+  { language }: Pick<WebmailAccount, 'language'>,
+  sender: string,
+): Language => language ?? people.domainOf(sender)?.settings.language ?? 'en';
 
 export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['language']): MailboxRecord {
   const { status, name, publicKey, password, lock, chosenAt, untold, version, secondRemoved } = account;

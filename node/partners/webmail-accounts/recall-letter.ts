@@ -9,8 +9,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { mailboxRecord, queueForMailbox } from './mailbox-record.ts';
-import { partnerLanguageOf } from './partner-language.ts';
+import { mailboxRecord, partnerLanguageOf, queueForMailbox } from './mailbox-record.ts';
 
 export interface RecallPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;

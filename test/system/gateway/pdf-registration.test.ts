@@ -11,7 +11,7 @@ import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/
 import { type PdfPolicy, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { openLink } from '#node/partners/pdf-passwords/link-token.ts';
-import { registerPartner } from '#node/partners/pdf-passwords/registration.ts';
+import { registerPartner } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { draftOf } from '#node/storage/ledger/execute.ts';

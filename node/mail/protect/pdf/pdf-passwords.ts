@@ -4,7 +4,6 @@
  * A known pair is answered from the read models: it goes on when the log takes no events. Ids come from the spool id,
  * so a mail that is processed again finds its own.
  */
-
 import type { Language } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
@@ -20,10 +19,8 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
-import { sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { answerAddress, registerAddress } from '#node/partners/pdf-passwords/portal-links.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -34,6 +31,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { PdfOnline, PdfPasswordAnswer, PdfPasswordQuestion } from '../pipeline/contracts/requests.ts';
+import { answerAddress, registerAddress, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 
 /** Finds or makes the password of a PDF. */
 export type AnswerPdfPassword = (question: PdfPasswordQuestion) => Promise<PdfPasswordAnswer>;

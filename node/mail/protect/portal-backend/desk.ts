@@ -14,18 +14,23 @@ import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-re
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { Look } from '#node/partners/page-kit/branding.ts';
 import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
-import { addressLockedUntil, recordAddress } from '#node/partners/pdf-passwords/address-lock.ts';
 import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';
-import { logIn } from '#node/partners/pdf-passwords/pair-login.ts';
-import { readPair, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { registerPartner } from '#node/partners/pdf-passwords/registration.ts';
+import { addressLockedUntil, logIn, recordAddress } from '#node/partners/pdf-passwords/pair-login.ts';
+import { readPair, registerPartner, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { Opening, PortalDesk, Registered, SessionView } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, errorCode, execute, isLogAway } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { letterOf, newSession, type PortalSession, sealSession, sessionName } from './portal-session.ts';
+import {
+  endSession,
+  goodSession,
+  letterOf,
+  newSession,
+  type PortalSession,
+  sealSession,
+  sessionName,
+} from './portal-session.ts';
 import { accountOfCode, checkCode, type SecondFactorParts, sendCode } from './second-factor.ts';
-import { endSession, goodSession } from './sessions.ts';
 import type { SubmitAnswer } from './submit-answer.ts';
 
 export interface DeskParts extends SecondFactorParts {

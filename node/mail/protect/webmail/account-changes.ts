@@ -22,8 +22,11 @@ import {
 } from '#domain/partners/webmail/webmail-account.ts';
 import { type FinishOwnMail, type OwnMail, ownMailCopy } from '#node/mail/protect/notices/system-mail.ts';
 import { invitationLink } from '#node/partners/webmail/protocol/invitation-link.ts';
-import { mailboxRecord, queueMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
+import {
+  mailboxRecord,
+  partnerLanguageOf,
+  queueMailboxRecord,
+} from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';

@@ -1,10 +1,8 @@
 /** Hands the password of a webmail account to the messenger, where the policy has one (docs/guides/pdfmail.md); recorded once. */
-
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import type { AccountPorts } from '#node/partners/webmail-accounts/new-password.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -12,6 +10,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 
 export interface HandOverPorts extends AccountPorts {
   readonly models: ReadModels;

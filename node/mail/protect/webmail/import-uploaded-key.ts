@@ -18,7 +18,7 @@ import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

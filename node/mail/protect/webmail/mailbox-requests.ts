@@ -2,16 +2,14 @@
  * The main thread's answer about the mailbox of one recipient: the one there is, a new one, or what it waits for. A known one is
  * answered from the read models, so that its mail goes on when the log takes no events.
  */
-
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
-import { mailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
 import { takesNoChanges } from '#node/storage/ledger/execute.ts';
 import type { MailboxAnswer, MailboxQuestion } from '../pipeline/contracts/requests.ts';
 import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
 import { announceAt } from './notify-recipient.ts';
+import { mailboxRecord, partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 
 /** Finds the mailbox of a partner, or opens one. */
 export type AnswerMailbox = (question: MailboxQuestion) => Promise<MailboxAnswer>;

@@ -2,7 +2,6 @@
  * Tells a partner by mail that letters wait in the mailbox, several together, or that unread ones will go. Recorded first, so that of
  * several gateways one tells it; while the log takes no changes it is told all the same: rather twice than never.
  */
-
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { mailboxNewsDecider, mailboxNewsStream } from '#domain/partners/webmail/mailbox-news.ts';
@@ -10,9 +9,9 @@ import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { AboutLetter } from '#node/partners/webmail/protocol/about-letter.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/partner-language.ts';
 import { execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
 import type { SenderPorts } from './notify-sender.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 
 type News = Extract<Note, { note: 'waiting' | 'ending' }>;
 

@@ -3,6 +3,8 @@
  * to. Retired and ended ones are never given; a revoked OpenPGP key is, to who asks for that very key, so that it is known to
  * be revoked.
  */
+
+import { setImmediate as breath } from 'node:timers/promises';
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
@@ -19,9 +21,61 @@ import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { EnrolledPerson } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { GrowingIndex } from './growing-index.ts';
 import { excerptOf } from './key-excerpt.ts';
 import { publishedAuthorities } from './published-authorities.ts';
+
+/**
+ * Finds things by ids that have to be computed (a hash, a fingerprint), in a collection that only grows. What was added is
+ * looked at when it is first asked for, in slices, so that the process stays awake: 100,000 keys take about a second.
+ */
+const SLICE = 500; // Some milliseconds.
+
+class GrowingIndex<T> {
+  readonly #all: () => Iterable<T>;
+  /** Says whether something was seen before; a changed thing has another one. */
+  readonly #identityOf: (item: T) => unknown;
+  readonly #idsOf: (item: T) => readonly string[];
+  readonly #seen = new Set<unknown>();
+  readonly #found = new Map<string, T[]>();
+  #position = -1n;
+  #growing: Promise<void> = Promise.resolve();
+
+  constructor(
+    all: () => Iterable<T>,
+    identityOf: (item: T) => unknown,
+    idsOf: (item: T) => readonly string[],
+  ) {
+    this.#all = all;
+    this.#identityOf = identityOf;
+    this.#idsOf = idsOf;
+  }
+
+  /** `position`: of the log; nothing is looked through twice at the same one. */
+  async find(id: string, position: bigint): Promise<readonly T[]> {
+    // What failed once is told to who asked then, and never looked at again.
+    this.#growing = this.#growing.catch(() => {}).then(() => this.#grow(position));
+    await this.#growing;
+    return this.#found.get(id) ?? [];
+  }
+
+  async #grow(position: bigint): Promise<void> {
+    if (position === this.#position) return;
+    let looked = 0;
+    for (const item of this.#all()) {
+      const identity = this.#identityOf(item);
+      if (this.#seen.has(identity)) continue;
+      this.#seen.add(identity);
+      for (const id of this.#idsOf(item)) {
+        const same = this.#found.get(id);
+        if (same) same.push(item);
+        else this.#found.set(id, [item]);
+      }
+      looked += 1;
+      if (looked % SLICE === 0) await breath();
+    }
+    this.#position = position;
+  }
+}
 
 export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysPort {
   const webKeyNames = new GrowingIndex(

@@ -9,8 +9,33 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
 import { networkOf } from '#node/platform/auth/lockout.ts';
-import { Allowance } from './allowance.ts';
 import type { PublicKeysPort } from './port.ts';
+
+/** A number of times that something may happen at once, one more after each `everyMs`. */
+class Allowance {
+  readonly #most: number;
+  readonly #everyMs: number;
+  /** When the last one that was taken is there again. */
+  #fullAtMs = 0;
+
+  constructor(most: number, everyMs: number) {
+    this.#most = most;
+    this.#everyMs = everyMs;
+  }
+
+  /** Milliseconds until one is there; 0 = there is. */
+  waitMs(nowMs: number): number {
+    return Math.max(0, this.#fullAtMs - nowMs - (this.#most - 1) * this.#everyMs);
+  }
+
+  take(nowMs: number): void {
+    this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + this.#everyMs;
+  }
+
+  giveBack(): void {
+    this.#fullAtMs -= this.#everyMs;
+  }
+}
 
 /**
  * A partner's gateway that sends a letter to 200 of our people asks for all of them, each by several ways. Later one a second:

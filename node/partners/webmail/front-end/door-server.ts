@@ -4,18 +4,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
-import { pdfSignInPage } from '#node/partners/webmail/pages/pdf-sign-in-page.ts';
-import { goingOnPage, type SignInTrouble, signInPage } from '#node/partners/webmail/pages/sign-in-page.ts';
-import { welcomePage } from '#node/partners/webmail/pages/welcome-page.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { INVITATION_ROUTE, readInvitation } from '#node/partners/webmail/protocol/invitation-link.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import type { BegunSession, DoorCalls, DoorStart } from './door-calls.ts';
-import { giveBack, isWritten } from './give-back.ts';
 import { openSession, passOn } from './pass-on.ts';
 import { canonicalAddress, hiddenNetwork, mailboxOf, visitors } from './visitor.ts';
-import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { isLanguage } from '#domain/kernel/language.ts';
 import {
   BROWSER_CONNECTIONS,
@@ -32,6 +27,39 @@ import {
   sendError,
   sendPage,
 } from '#node/partners/page-kit/http.ts';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { readFields } from '#node/partners/page-kit/upload.ts';
+import {
+  goingOnPage,
+  pdfSignInPage,
+  type SignInTrouble,
+  signInPage,
+  welcomePage,
+} from '#node/partners/webmail/pages/sign-in-page.ts';
+import { textBackPage } from '#node/partners/webmail/pages/write-page.ts';
+
+/** At the same time; nobody has signed in, and each may hold some MB. */
+const READ_MAX = 10;
+let reading = 0;
+
+/** A script keeps what it sends, and wants the answer at once. */
+function isWritten({ method, url, headers }: FastifyRequest): boolean {
+  const isPage = headers.accept?.includes('text/html') === true;
+  const isForm = headers['content-type']?.startsWith('multipart/form-data') === true;
+  return (
+    method === 'POST' && isPage && isForm && /^\/(?:write|draft)(?:\?|$)/.test(url) && reading < READ_MAX
+  );
+}
+
+async function giveBack(request: FastifyRequest, reply: FastifyReply, frame: Frame): Promise<FastifyReply> {
+  reading += 1;
+  try {
+    const fields = await readFields(request.raw, request.headers);
+    return sendPage(reply, 401, textBackPage(frame, fields));
+  } finally {
+    reading -= 1;
+  }
+}
 
 const FORM_BYTES_MAX = 64 * 1024;
 const PASSWORD_CHARS_MAX = 1000;

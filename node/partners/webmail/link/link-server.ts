@@ -13,7 +13,6 @@ import type { Readable } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { DELIVERY_BYTES_MAX, type Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { type GatewayTime, TIME_FIELD } from '#node/partners/webmail/protocol/gateway-time.ts';
 import {
   type SharedSettings,
@@ -25,10 +24,56 @@ import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { serveCopies } from './copies.ts';
-import { keepLetter } from './keep-letter.ts';
 import type { Paired, Pairing } from './pairing.ts';
-import { readDelivery } from './read-delivery.ts';
 import { type PostsParts, servePosts } from './serve-posts.ts';
+import {
+  DELIVERY_BYTES_MAX,
+  type Delivery,
+  deliverySchema,
+} from '#node/partners/webmail/protocol/delivery.ts';
+import { isOf, keyMark } from '#node/partners/webmail/store/mailbox-rows.ts';
+import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+
+/** Reads what a gateway gives: what it says of the mail, and the sealed octets behind, as they come. */
+const TOLD_BYTES_MAX = 64 * 1024;
+
+class DeliveryError extends Error {
+  readonly statusCode = 400;
+}
+
+export async function readDelivery(
+  body: Readable,
+): Promise<{ readonly delivery: Delivery; readonly rest: AsyncIterable<Uint8Array> }> {
+  const pieces = body[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+  let held: Buffer = Buffer.alloc(0);
+  const atLeast = async (bytes: number): Promise<void> => {
+    while (held.length < bytes) {
+      const next = await pieces.next();
+      if (next.done) throw new DeliveryError('cut off');
+      held = Buffer.concat([held, next.value]);
+    }
+  };
+  await atLeast(4);
+  const toldBytes = held.readUInt32BE(0);
+  if (toldBytes > TOLD_BYTES_MAX) throw new DeliveryError('not a delivery');
+  await atLeast(4 + toldBytes);
+  const read = deliverySchema.safeParse(jsonOf(held.subarray(4, 4 + toldBytes)));
+  if (!read.success) throw new DeliveryError('not a delivery');
+  return { delivery: read.data, rest: following(held.subarray(4 + toldBytes), pieces) };
+}
+
+async function* following(first: Buffer, pieces: AsyncIterator<Buffer>): AsyncGenerator<Uint8Array> {
+  if (first.length > 0) yield first;
+  for (let next = await pieces.next(); !next.done; next = await pieces.next()) yield next.value;
+}
+
+function jsonOf(bytes: Buffer): unknown {
+  try {
+    return JSON.parse(bytes.toString('utf8'));
+  } catch {
+    return null;
+  }
+}
 
 const JSON_BYTES_MAX = 16 * 1024 * 1024; // Four logos.
 const PAIR_BYTES_MAX = 4096; // From whoever reaches the port.
@@ -124,4 +169,20 @@ export async function startLinkServer(parts: LinkParts): Promise<{ stop(): Promi
 function certificateOf({ raw }: FastifyRequest): string {
   const certificate = (raw.socket as TLSSocket).getPeerCertificate();
   return certificate?.raw ? createHash('sha256').update(certificate.raw).digest('hex') : '';
+}
+
+/**
+ * Keeps a letter as a gateway gives it. While it was on its way its reader's account may have been closed and opened anew, with another
+ * key: nobody can read it then, and its sender is told, as of those that lay in the mailbox at that time.
+ */
+async function keepLetter(
+  store: MailboxStore,
+  { mailbox, publicKey }: Delivery['record'],
+  item: NonNullable<Delivery['item']>,
+  content: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  await store.keepItem(mailbox, { ...item, version: 1, sealedTo: keyMark(publicKey) }, content);
+  const owner = await store.mailbox(mailbox);
+  const kept = await store.item(mailbox, item.name);
+  if (owner && kept && !isOf(owner, kept)) await store.dropUnreadable(mailbox, kept);
 }

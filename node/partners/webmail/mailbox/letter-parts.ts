@@ -1,17 +1,41 @@
 /** What a letter shows, in its order: texts, pictures, invitations, and the mails that it forwards, flattened. */
+
+import { lookup } from 'mrmime';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedFront } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
 import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
-import { namedPart } from '#domain/partners/pdf/named-part.ts';
-import { textOf } from '#domain/partners/pdf/part-text.ts';
+import { mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import type { AttachedFile } from '#node/formats/pdf/attach.ts';
+import { attachedFiles } from '#node/formats/pdf/attach.ts';
 import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
 import { type CleanHtml, cleanHtml } from './clean-html.ts';
-import type { ReadLetter } from './read-letter.ts';
+
+/** Attachments first, in their order, then the inline images. */
+export const letterFiles = (
+  { octets, entity, content }: ReadLetter,
+  { cutTexts }: Pick<LetterParts, 'cutTexts'>,
+  language: PdfLanguage,
+): readonly AttachedFile[] =>
+  attachedFiles(
+    { octets, entity, attachOriginal: false },
+    { ...content, pictures: new Map(picturesOf(content).map((picture, i) => [`${i}`, picture])) },
+    { shownPictures: new Set(), cutTexts },
+    PDF_LABELS[language],
+  );
+
+/** With those of the forwarded messages that the page shows. */
+const picturesOf = ({ pictures, shown }: MailContent): MimeEntity[] => [
+  ...pictures.values(),
+  ...shown.flatMap((part) => (part.kind === 'mail' ? picturesOf(part.content) : [])),
+];
 
 type Rows = readonly (readonly [string, string])[];
 
@@ -109,4 +133,31 @@ export async function letterParts(
   const isSeenInText = (part: LetterPart): boolean =>
     part.kind === 'picture' && shownPictures.has(part.entity);
   return { parts: parts.filter((part) => !isSeenInText(part)), cutTexts };
+}
+
+/** The structure of a letter: what to show of it, and which files it has. */
+export interface ReadLetter {
+  readonly octets: Octets;
+  readonly entity: MimeEntity;
+  readonly content: MailContent;
+}
+
+/** Null: it is beyond all limits, and can only be saved as it is. */
+export function readLetter(octets: Octets): ReadLetter | null {
+  const read = treeOf(octets);
+  if (!read) return null;
+  const mediaTypeOf = (name: string): string => lookup(name) ?? '';
+  // Whoever reads here checks no signature.
+  const unpacked = isUnpackedBefore(read)
+    ? null
+    : unpackMail(octets, read, { newBoundary, mediaTypeOf, insideSignatures: true });
+  const inner = unpacked?.octets ? treeOf(unpacked.octets) : null;
+  return inner && unpacked?.octets
+    ? { octets: unpacked.octets, entity: inner, content: mailContent(inner) }
+    : { octets, entity: read, content: mailContent(read) };
+}
+
+function treeOf(octets: Octets): MimeEntity | null {
+  const parsed = parseMime(octets);
+  return parsed.kind === 'failed' ? null : parsed.mail;
 }

@@ -1,11 +1,12 @@
 /** A mailbox whose key is open: what lies in it, newest first, and each letter. */
 import type { KeyObject } from 'node:crypto';
+import { join } from 'node:path';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
-import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { CATALOGUED_MIN, HeaderCatalogue, headerKey, type NewCatalogue } from './header-catalogue.ts';
-import { openOwnFile } from './open-own-file.ts';
 
 export interface ListedLetter {
   readonly row: ItemRow;
@@ -120,4 +121,19 @@ async function readHeader(
       ...{ files: 0, writer: '', messageId: '' },
     };
   }
+}
+
+/** Rejects with SealedFileError when any part of it is damaged, with ENOENT when it was deleted meanwhile. */
+export function openOwnFile(
+  folder: string,
+  privateKey: KeyObject,
+  { name, version }: ItemRow,
+): Promise<OpenedFile<LetterHeader>> {
+  return openSealedFile<LetterHeader>(join(folder, `${name}.${version}.sgf`), async (box) => {
+    try {
+      return openWithPrivateKey(privateKey, box);
+    } catch {
+      throw new SealedFileError('its box does not open');
+    }
+  });
 }

@@ -2,6 +2,8 @@
 
 import { alertBox, type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import type { OwnKeyProblem } from '#node/partners/webmail/writing/own-key.ts';
 import { webmailTexts } from './texts.ts';
 import { ways } from './ways.ts';
 
@@ -86,4 +88,64 @@ export function passwordField({ language }: Frame, id = 'password', name = 'pass
 export function deletedPage(frame: Frame): string {
   const t = webmailTexts(frame.language);
   return page({ ...frame, here: null }, t('account.deletedTitle'), html`<p>${t('account.deletedText')}</p>`);
+}
+
+/** Choosing another password, of one's own accord or after the first sign-in. */
+export interface AccountPasswordForm extends PasswordForm {
+  readonly isFirst: boolean;
+  /** What was typed as the password in use is not it. */
+  readonly isWrong: boolean;
+  /** For programs that keep passwords. */
+  readonly address: string;
+}
+
+export function passwordPage(frame: Frame, form: AccountPasswordForm): string {
+  const t = webmailTexts(frame.language);
+  const { isFirst, isWrong, address } = form;
+  const before = html`${isWrong ? alertBox(t('account.wrongCurrentPassword')) : null}
+<input type="text" name="username" autocomplete="username" value="${address}" hidden>
+${isFirst ? null : passwordField(frame, 'current', 'current')}`;
+  const words = isFirst
+    ? {
+        title: t('common.choosePasswordTitle'),
+        lead: t('account.firstLead'),
+        button: t('common.choosePassword'),
+      }
+    : {
+        title: t('common.changePasswordTitle'),
+        lead: t('account.passwordLead'),
+        button: t('common.changePassword'),
+      };
+  return chooseForm(frame, { ...words, before }, form);
+}
+
+/** Where a partner uploads a certificate or OpenPGP key of her own. */
+export function ownKeyPage(frame: Frame, formToken: string, problem: OwnKeyProblem | null): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('ownKey.title'),
+    html`${problem === null ? null : alertBox(t(`ownKey.problems.${problem}`))}
+<p>${t('ownKey.lead')}</p>
+<form method="post" action="./own-key" enctype="multipart/form-data" class="stack">
+${tokenField(formToken)}
+<label for="key">${t('ownKey.file')}</label>
+<input id="key" name="key" type="file" aria-describedby="kinds" required>
+<p id="kinds" class="hint">${t('ownKey.hint')}</p>
+<button type="submit">${t('ownKey.upload')}</button>
+</form>
+${ways(frame, formToken)}`,
+  );
+}
+
+/** `isTaken`: a gateway has it. */
+export function ownKeySentPage(frame: Frame, formToken: string, isTaken: boolean): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('ownKey.doneTitle'),
+    html`<p role="status">${isTaken ? t('ownKey.done') : t('ownKey.pending')}</p>
+<p><a href="./inbox">${t('mailbox.inbox')}</a></p>
+${ways(frame, formToken)}`,
+  );
 }

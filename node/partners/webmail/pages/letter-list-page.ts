@@ -5,8 +5,7 @@ import { type Frame, page, tokenField } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
 import type { Box, ListedLetter } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
-import { dayHtml, dayWords } from './day-words.ts';
-import { webmailTexts } from './texts.ts';
+import { dayHtml, dayWords, webmailTexts } from './texts.ts';
 import { ways } from './ways.ts';
 
 /** The end of a letter is told when it is this near. */

@@ -3,11 +3,49 @@
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import type { TextLine } from '#domain/kernel/text/text-lines.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
 import type { LetterPart } from '#node/partners/webmail/mailbox/letter-parts.ts';
-import { textHtml } from './text-html.ts';
 import { webmailTexts } from './texts.ts';
+
+/** Signs behind an address belong to the sentence around it. */
+const ADDRESS = /\bhttps?:\/\/[^\s<>"'`\u2066-\u2069]{1,2000}/gi;
+const BEHIND = /[.,;:!?)\]}»”’*_]+$/;
+
+export function textHtml(lines: readonly TextLine[], depth = 0): Html {
+  const blocks: Html[] = [];
+  for (let i = 0; i < lines.length; ) {
+    let end = i;
+    if (lines[i]!.depth > depth) {
+      while (end < lines.length && lines[end]!.depth > depth) end += 1;
+      blocks.push(html`<blockquote>${textHtml(lines.slice(i, end), depth + 1)}</blockquote>`);
+    } else if (lines[i]!.text.trim() === '') end += 1;
+    else {
+      while (end < lines.length && lines[end]!.depth === depth && lines[end]!.text.trim() !== '') end += 1;
+      const text = lines.slice(i, end).map((line) => line.text.trimEnd());
+      blocks.push(html`<p class="plain" dir="auto">${linked(text.join('\n'))}</p>`);
+    }
+    i = end;
+  }
+  return joined(blocks);
+}
+
+const joined = (pieces: readonly Html[]): Html => new Html(pieces.map(({ text }) => text).join(''));
+
+function linked(text: string): Html {
+  const pieces: Html[] = [];
+  let at = 0;
+  for (const { 0: found, index } of text.matchAll(ADDRESS)) {
+    const address = found.replace(BEHIND, '');
+    if (!URL.canParse(address)) continue;
+    pieces.push(
+      html`${text.slice(at, index)}<a href="${address}" target="_blank" rel="noopener noreferrer">${address}</a>`,
+    );
+    at = index + address.length;
+  }
+  return joined([...pieces, html`${text.slice(at)}`]);
+}
 
 /** In pixels, where no script tells the real height. */
 const FRAME_HEIGHT_MIN = 160;

@@ -1,12 +1,55 @@
 /** Setting up the second step behind the password, and taking it off. */
 
-import { alertBox, type Frame, page, tokenField, withDate } from '#node/partners/page-kit/frame.ts';
+import {
+  alertBox,
+  type Frame,
+  page,
+  signOutButton,
+  tokenField,
+  withDate,
+} from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { SecondFactor } from '#node/partners/webmail/second-factor/second-factor.ts';
 import { passwordField } from './account-page.ts';
-import { type PasskeyQuestion, passkeyForm } from './passkey-form.ts';
 import { webmailTexts } from './texts.ts';
 import { ways } from './ways.ts';
+
+/** Behind the password: a code of the app, of a mail or for recovery, or a passkey. */
+export interface SecondStep {
+  readonly formToken: string;
+  /** What the field for a code is for; `mailAway`: no gateway is there to send it. */
+  readonly code: 'app' | 'recovery' | 'mail' | 'mailAway';
+  /** Null: there is none to use. */
+  readonly passkey: PasskeyQuestion | null;
+  readonly isWrong: boolean;
+}
+
+const LEADS = {
+  app: 'appLead',
+  recovery: 'recoveryLead',
+  mail: 'emailLead',
+  mailAway: 'emailDelayed',
+} as const;
+
+export function secondStepPage(frame: Frame, { formToken, code, passkey, isWrong }: SecondStep): string {
+  const t = webmailTexts(frame.language);
+
+  return page(
+    frame,
+    t('twoFactor.stepTitle'),
+    html`${isWrong ? alertBox(t('twoFactor.wrong')) : null}
+${passkey && passkeyForm(frame, formToken, passkey, t('twoFactor.usePasskey'))}
+<p>${t(`twoFactor.${LEADS[code]}`)}</p>
+<form method="post" action="${frame.root}second" class="stack">
+${tokenField(formToken)}
+<label for="code">${t('twoFactor.code')}</label>
+<input id="code" name="code" type="text" autocomplete="one-time-code" autocapitalize="none" spellcheck="false" maxlength="40" required>
+<button type="submit">${t('common.continue')}</button>
+</form>
+${code === 'app' || code === 'recovery' ? html`<p class="hint">${t('twoFactor.allLost')}</p>` : null}
+<form method="post" action="${frame.root}sign-out" class="ways">${signOutButton(frame, formToken)}</form>`,
+  );
+}
 
 export function secondFactorPage(
   frame: Frame,
@@ -88,4 +131,34 @@ export function recoveryPage(frame: Frame, codes: readonly string[]): string {
 <ul>${codes.map((code) => html`<li><code>${code}</code></li>`)}</ul>
 <p><a href="${frame.root}account/second">${t('twoFactor.recoverySaved')}</a></p>`,
   );
+}
+
+/** A form that the script fills with what the browser says of a passkey (node/partners/webmail/assets/passkey.js). */
+export interface PasskeyQuestion {
+  readonly act: 'make' | 'use';
+  readonly challenge: string;
+  readonly rpId: string;
+  /** Ids of those that there are. */
+  readonly known: readonly string[];
+  /** The partner's address; an id that says nothing of it. */
+  readonly account: string;
+  readonly user: string;
+}
+
+function passkeyForm(
+  { language, root, look }: Frame,
+  formToken: string,
+  { act, challenge, rpId, known, account, user }: PasskeyQuestion,
+  button: string,
+): Html {
+  const t = webmailTexts(language);
+  const action = act === 'use' ? 'second' : 'account/passkey';
+  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${known.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${look.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
+${tokenField(formToken)}
+<input type="hidden" name="passkey" value="">
+<button type="submit">${button}</button>
+<p role="status"></p>
+</form>
+<noscript><p class="hint">${t('twoFactor.needsScript')}</p></noscript>
+<script src="${root}passkey.js" defer></script>`;
 }

@@ -55,3 +55,46 @@ const troubleText = ({ language }: Frame, trouble: SignInTrouble): string =>
   trouble.kind === 'locked'
     ? lockedText(language, trouble.waitMs)
     : webmailTexts(language)(`account.${trouble.kind}`);
+
+/** Asks for the password of a PDF, whose button leads here: its mailbox is named by the link, and nobody has an account. */
+export function pdfSignInPage(
+  frame: Frame,
+  { address, next }: { readonly address: string; readonly next: string },
+  trouble: SignInTrouble | null,
+): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('pdf.title'),
+    html`${trouble === null ? null : alertBox(trouble.kind === 'wrong' ? t('pdf.wrong') : troubleText(frame, trouble))}
+<p>${t('pdf.lead')}</p>
+<form method="post" action="${frame.root}sign-in" class="stack">
+<input type="hidden" name="next" value="${next}">
+<input type="hidden" name="address" value="${address}">
+<label for="password">${t('common.password')}</label>
+<input id="password" name="password" type="password" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="512" required>
+<button type="submit">${t('pdf.open')}</button>
+</form>`,
+  );
+}
+
+/** `password`: of the link; it opens the mailbox until another one is chosen. */
+export function welcomePage(
+  frame: Frame,
+  { address, password }: { readonly address: string; readonly password: string },
+): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('welcome.title'),
+    html`<p>${t('welcome.lead')}</p>
+<form method="post" action="${frame.root}sign-in" class="stack">
+<input type="hidden" name="next" value="inbox">
+<input type="hidden" name="address" value="${address}">
+<input type="hidden" name="password" value="${password}">
+<input type="hidden" name="invited" value="yes">
+<button type="submit">${t('welcome.button')}</button>
+</form>
+<p>${t('welcome.used')} <a href="${frame.root}">${t('welcome.signIn')}</a></p>`,
+  );
+}

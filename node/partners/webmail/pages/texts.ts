@@ -1,8 +1,40 @@
 /** The texts of the webmail pages. */
+
+import type { Language } from '#domain/kernel/language.ts';
+import { localeOf } from '#domain/kernel/language.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import de from '#locales/de/webmail.json' with { type: 'json' };
 import en from '#locales/en/webmail.json' with { type: 'json' };
 import fr from '#locales/fr/webmail.json' with { type: 'json' };
 import nl from '#locales/nl/webmail.json' with { type: 'json' };
+import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { withPageTexts } from '#node/partners/page-kit/texts.ts';
+
+/** Days as people say them. In UTC, as the server knows no other place; the script makes them those of the reader's. */
+const formats = new Map<string, Intl.DateTimeFormat>();
+
+function format(language: Language, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
+  const key = language + JSON.stringify(options);
+  const known = formats.get(key) ?? new Intl.DateTimeFormat(localeOf(language), options);
+  formats.set(key, known);
+  return known;
+}
+
+const dayOf = (atMs: number): number => Math.floor(atMs / DAY_MS);
+
+/** `14:05`, `yesterday`, `Monday`, `3 March`, `3 March 2025`. */
+export function dayWords(language: Language, atMs: number, nowMs: number): string {
+  const days = dayOf(nowMs) - dayOf(atMs);
+  const timeZone = 'UTC';
+  if (days === 0) return format(language, { hour: '2-digit', minute: '2-digit', timeZone }).format(atMs);
+  if (days === 1) return new Intl.RelativeTimeFormat(language, { numeric: 'auto' }).format(-1, 'day');
+  if (days > 1 && days < 7) return format(language, { weekday: 'long', timeZone }).format(atMs);
+  const isThisYear = new Date(atMs).getUTCFullYear() === new Date(nowMs).getUTCFullYear();
+  const year = isThisYear ? {} : ({ year: 'numeric' } as const);
+  return format(language, { day: 'numeric', month: 'long', ...year, timeZone }).format(atMs);
+}
+
+export const dayHtml = (language: Language, atMs: number, nowMs: number): Html =>
+  html`<time data-day datetime="${new Date(atMs).toISOString()}">${dayWords(language, atMs, nowMs)}</time>`;
 
 export const webmailTexts = withPageTexts({ en, de, nl, fr });

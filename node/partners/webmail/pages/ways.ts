@@ -18,3 +18,11 @@ ${
 <form method="post" action="${root}sign-out">${signOutButton(frame, formToken)}</form>
 </nav>`;
 }
+
+/** Above each page of an open mailbox: its lists. */
+export function mailboxNav({ language, root, here }: Pick<Frame, 'language' | 'root' | 'here'>): Html {
+  const t = webmailTexts(language);
+  const way = (place: 'inbox' | 'sent' | 'drafts' | 'write', words: string): Html =>
+    html`<a href="${root}${place}"${here === place ? html` aria-current="page"` : null}>${words}</a>`;
+  return html`<nav class="lists inner" aria-label="${t('mailbox.lists')}">${way('inbox', t('mailbox.inbox'))}${way('sent', t('mailbox.sent'))}${way('drafts', t('compose.drafts'))}${way('write', t('compose.newMessage'))}</nav>`;
+}

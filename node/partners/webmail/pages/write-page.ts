@@ -2,10 +2,10 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type AnswerFormFacts, answerForm, type ReplyLimits } from '#node/partners/page-kit/compose-form.ts';
-import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { alertBox, type Frame, page, timeOf, tokenField, unsentText } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { AboutLetter } from '#node/partners/webmail/writing/about-letter.ts';
-import type { DraftPlace } from '#node/partners/webmail/writing/drafts.ts';
+import type { DraftPlace, Drafts } from '#node/partners/webmail/writing/drafts.ts';
 import type { Person } from '#node/partners/webmail/writing/known-people.ts';
 import type { WrittenForm } from '#node/partners/webmail/writing/written-form.ts';
 import { webmailTexts } from './texts.ts';
@@ -116,4 +116,75 @@ function along({ language }: Frame, { quoted, enclosed }: Pick<AboutLetter, 'quo
   const files = enclosed.map(({ name }) => html`<li><bdi>${name}</bdi></li>`);
   return html`${files.length === 0 ? null : html`<h2>${t('compose.forwardedFiles')}</h2><ul>${files}</ul>`}
 <details><summary>${t('compose.quoted')}</summary><pre class="quoted">${quoted.trim()}</pre></details>`;
+}
+
+/** `isTaken`: a gateway has it. */
+export function sentPage(
+  frame: Frame,
+  { people, isTaken }: { readonly people: string; readonly isTaken: boolean },
+  formToken: string,
+): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    isTaken ? t('compose.deliveredTitle') : t('compose.waitingTitle'),
+    html`<p role="status">${t(isTaken ? 'compose.deliveredText' : 'compose.waitingText', { people })}</p>
+<p><a href="${frame.root}inbox">${t('mailbox.inbox')}</a></p>
+${ways(frame, formToken)}`,
+  );
+}
+
+/** A text that cannot be sent as the one who wrote it. */
+export function otherAccountPage(frame: Frame, message: string): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('compose.otherAccountTitle'),
+    html`<p>${t('compose.otherAccountText')}</p>
+${unsentText(frame, message)}`,
+  );
+}
+
+export function draftsPage(
+  frame: Frame,
+  drafts: Awaited<ReturnType<Drafts['list']>>,
+  formToken: string,
+): string {
+  const t = webmailTexts(frame.language);
+  const rows = drafts.map(
+    ({
+      place,
+      atMs,
+      form,
+    }) => html`<li><a href="./write?draft=${place.name}">${form.subject || t('mailbox.noSubject')}</a>
+<p class="hint">${form.to.join(', ')} · ${timeOf(frame.language, atMs)}</p>
+<form method="post" action="./drafts">${tokenField(formToken)}<input type="hidden" name="draft" value="${place.name}"><button type="submit" class="quiet" aria-label="${`${t('compose.deleteDraft')}: ${form.subject || t('mailbox.noSubject')}`}">${t('compose.deleteDraft')}</button></form></li>`,
+  );
+  return page(
+    frame,
+    t('compose.drafts'),
+    html`${rows.length === 0 ? html`<p>${t('compose.noDrafts')}</p>` : html`<ul class="drafts">${rows}</ul>`}
+${ways(frame, formToken)}`,
+  );
+}
+
+/** `fields`: of the form to write (write-page.ts). */
+export function textBackPage(frame: Frame, fields: URLSearchParams): string {
+  const t = webmailTexts(frame.language);
+  const hidden = [...fields]
+    .filter(([name]) => name !== 'message')
+    .map(([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`);
+  return page(
+    frame,
+    t('compose.otherAccountTitle'),
+    html`${alertBox(t('compose.textRecovered'))}
+<p><a class="button" href="${frame.root}" target="_blank">${t('account.signInTitle')}</a></p>
+<form method="post" action="./draft" enctype="multipart/form-data" class="stack">
+${hidden}
+<label for="message">${t('common.yourText')}</label>
+<textarea id="message" name="message" rows="12">
+${fields.get('message') ?? ''}</textarea>
+<button type="submit">${t('compose.saveDraft')}</button>
+</form>`,
+  );
 }

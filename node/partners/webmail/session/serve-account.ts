@@ -1,11 +1,26 @@
 /** The partner's account: where somebody is signed in, the way out, and the end of the account. */
 
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { problemOfChosen } from '#domain/partners/pdf/password-form.ts';
+import { KEY_FILE_BYTES_MAX } from '#domain/partners/webmail/written.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { accountPage, deletedPage, deletePage } from '#node/partners/webmail/pages/account-page.ts';
+import {
+  type AccountPasswordForm,
+  accountPage,
+  deletedPage,
+  deletePage,
+  ownKeyPage,
+  ownKeySentPage,
+  passwordPage,
+} from '#node/partners/webmail/pages/account-page.ts';
+import { newUploadId } from '#node/partners/webmail/writing/drafts.ts';
+import { type Writing, writingOf } from '#node/partners/webmail/writing/open-writing.ts';
+import { ownKeyProblem } from '#node/partners/webmail/writing/own-key.ts';
+import { isGuessable } from '#node/platform/auth/guessable.ts';
 import { formOf, type Session } from './session.ts';
 import type { ListedSignIn } from './session-calls.ts';
 import { browserNames, openSignIn } from './sign-in-facts.ts';
+import { writingPages } from './writing-pages.ts';
 
 const SESSION_ID = /^[0-9a-f]{16}$/;
 
@@ -44,4 +59,94 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
     session.endAfter(reply);
     return sendPage(reply, 200, deletedPage(frame));
   });
+}
+
+/** Another password: after the first sign-in, and whenever the partner wants one. Nobody inside learns it. */
+export function servePassword(app: FastifyInstance, session: Session): void {
+  const { formToken, start } = session;
+  const { charactersMin } = start.shared;
+
+  async function problemOf(password: string, again: string): Promise<AccountPasswordForm['problem']> {
+    if (password !== again) return 'differ';
+    const own = [session.start.address];
+    const problem = problemOfChosen(password, { charactersMin, encryption: 'aes-256' }, own);
+    if (problem) return problem;
+    // The one from inside was told or mailed, and went through other hands.
+    return (await isGuessable(password, own)) || (session.mustChange && (await session.isPassword(password)))
+      ? 'too-simple'
+      : null;
+  }
+
+  function show(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    problem: AccountPasswordForm['problem'],
+    isWrong = false,
+  ): FastifyReply {
+    const { mustChange: isFirst, start } = session;
+    const form = { charactersMin, formToken, problem, isFirst, isWrong, address: start.address };
+    return sendPage(
+      reply,
+      problem || isWrong ? 422 : 200,
+      passwordPage(session.frame(request, 'password'), form),
+    );
+  }
+
+  app.get('/password', async (request, reply) => show(request, reply, null));
+
+  app.post('/password', async (request, reply) => {
+    const fields = formOf(request, session);
+    if (!fields) return reply.code(403).send();
+    // Whoever finds a telephone with an open mailbox must not keep it.
+    const isOwner = session.mustChange || (await session.isPassword(fields.get('current') ?? ''));
+    if (!isOwner) return show(request, reply, null, true);
+    const password = fields.get('password') ?? '';
+    const problem = await problemOf(password, fields.get('again') ?? '');
+    if (problem) return show(request, reply, problem);
+    await session.setPassword(password);
+    return reply.redirect(`.${session.wanted}`, 303);
+  });
+}
+
+/** The partner's own certificate or OpenPGP key: looked at here, then sealed to the gateways. A private key is neither kept nor sent. */
+export function serveOwnKey(root: FastifyInstance, session: Session): void {
+  const { start, parent, formToken } = session;
+  const pages = writingPages(session);
+  const writing = (): Writing => writingOf(session);
+
+  root.register(async (app) => {
+    app.addContentTypeParser(
+      'multipart/form-data',
+      { parseAs: 'buffer', bodyLimit: KEY_FILE_BYTES_MAX },
+      (_request, body, done) => done(null, body),
+    );
+
+    app.get('/own-key', async (request, reply) =>
+      sendPage(reply, 200, ownKeyPage(session.frame(request, null), formToken, null)),
+    );
+
+    app.post('/own-key', async (request, reply) => {
+      const frame = session.frame(request, null);
+      const form = await multipartFormOf(request);
+      const file = form?.get('key');
+      if (form?.get('token') !== formToken || !(file instanceof File))
+        return sendPage(reply, 422, ownKeyPage(frame, formToken, 'unknown'));
+      const octets = new Uint8Array(await file.arrayBuffer());
+      const problem = await ownKeyProblem(octets, start.address, Date.now());
+      if (problem !== null) return sendPage(reply, 422, ownKeyPage(frame, formToken, problem));
+      const upload = newUploadId();
+      const recipients = (await pages.people()).map((person) => person.address).slice(0, 1);
+      const header = { v: 1, recipients, peerAddress: start.peer } as const;
+      await (await writing().files()).key(upload, header, octets);
+      const isTaken = await parent.call<boolean>('sendKey', { upload });
+      return sendPage(reply, 200, ownKeySentPage(frame, formToken, isTaken));
+    });
+  });
+}
+
+async function multipartFormOf({ body, headers }: FastifyRequest): Promise<FormData | null> {
+  const type = headers['content-type'] ?? '';
+  return new Response(new Uint8Array(body as Buffer), { headers: { 'content-type': type } })
+    .formData()
+    .catch(() => null);
 }

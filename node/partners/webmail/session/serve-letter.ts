@@ -1,17 +1,23 @@
 /** A letter's page, the HTML in its frames, and the page for printing. */
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
+import { safeName } from '#domain/partners/pdf/attachment-name.ts';
+import { problemOfChosen } from '#domain/partners/pdf/password-form.ts';
+import { PDF_LABELS, standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
+import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
+import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
+import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { documentHeaders, documentOctets } from '#node/partners/webmail/mailbox/letter-document.ts';
-import { letterFiles } from '#node/partners/webmail/mailbox/letter-files.ts';
-import { letterParts } from '#node/partners/webmail/mailbox/letter-parts.ts';
-import { readLetter } from '#node/partners/webmail/mailbox/read-letter.ts';
-import { dayWords } from '#node/partners/webmail/pages/day-words.ts';
+import { letterFiles, letterParts, readLetter } from '#node/partners/webmail/mailbox/letter-parts.ts';
+import { zipStream } from '#node/partners/webmail/mailbox/zip-stream.ts';
 import { letterPage } from '#node/partners/webmail/pages/letter-pages.ts';
 import { partsInOne, rowsHtml } from '#node/partners/webmail/pages/letter-parts-html.ts';
+import { dayWords } from '#node/partners/webmail/pages/texts.ts';
 import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
+import { webmailTexts } from '../pages/texts.ts';
 import { type Asked, isOpenedByReader, noLetter, withLetter } from './letter-request.ts';
 import type { Session } from './session.ts';
 
@@ -93,4 +99,107 @@ export function serveLetter(app: FastifyInstance, session: Session): void {
       return reply.headers(documentHeaders(false)).send(stream(documentOctets(read.octets, document)));
     }),
   );
+}
+
+/** What a partner takes along from a letter: its files, or the letter itself. */
+export function serveFiles(app: FastifyInstance, session: Session): void {
+  app.get<Asked>('/letters/:name/files/:number', (request, reply) =>
+    withLetter(session, request, reply, async (letter, stream) => {
+      const { language } = session.frame(request, null);
+      const read = readLetter(letter.octets);
+      const files = read
+        ? letterFiles(read, await letterParts(read, { language, showsInternet: false }), language)
+        : [];
+      const file = files[Number(request.params.number)];
+      if (!file) return noLetter(session, request, reply);
+      return reply.headers(fileHeaders(file, request.query.look === '1')).send(stream(file.content()));
+    }),
+  );
+
+  app.get<Asked>('/letters/:name/files.zip', (request, reply) =>
+    withLetter(session, request, reply, async (letter, stream) => {
+      const { language } = session.frame(request, null);
+      const read = readLetter(letter.octets);
+      if (!read) return noLetter(session, request, reply);
+      const text = await letterParts(read, { language, showsInternet: false });
+      const name = `${webmailTexts(language)('mailbox.zipName')}.zip`;
+      const files = letterFiles(read, text, language);
+      return reply
+        .headers(fileHeaders({ name, type: 'application/zip' }, false))
+        .send(stream(zipStream(files, letter.header.atMs)));
+    }),
+  );
+
+  app.get<Asked>('/letters/:name/message.eml', (request, reply) =>
+    withLetter(session, request, reply, async ({ header, octets }, stream) => {
+      const t = webmailTexts(session.frame(request, null).language);
+      const name = safeName(`${header.subject || t('mailbox.noSubject')}.eml`, 'message.eml');
+      return reply
+        .headers(fileHeaders({ name, type: 'message/rfc822' }, false))
+        .send(stream(octets.chunks()));
+    }),
+  );
+}
+
+/** A letter to take along as a PDF that only a password of the partner's own choice opens. */
+export function servePdf(app: FastifyInstance, session: Session): void {
+  const { formToken, start } = session;
+  const { charactersMin } = start.shared;
+
+  function form(frame: Frame, problem: PasswordForm['problem']): string {
+    const t = webmailTexts(frame.language);
+    return chooseForm(
+      frame,
+      { title: t('mailbox.savePdf'), lead: t('mailbox.pdfLead'), button: t('mailbox.save') },
+      { charactersMin, problem, formToken },
+    );
+  }
+
+  function problemOf(password: string, again: string): PasswordForm['problem'] {
+    if (password !== again) return 'differ';
+    return problemOfChosen(password, { charactersMin, encryption: 'aes-256' }, []);
+  }
+
+  app.get<Asked>('/letters/:name/pdf', (request, reply) =>
+    withLetter(session, request, reply, async () =>
+      sendPage(reply, 200, form(session.frame(request, null), null)),
+    ),
+  );
+
+  app.post<Asked>('/letters/:name/pdf', (request, reply) =>
+    withLetter(session, request, reply, async ({ octets, header }, stream) => {
+      const fields = request.body as URLSearchParams;
+      const frame = session.frame(request, null);
+      const { language, look } = frame;
+      const password = fields.get('password') ?? '';
+      const problem =
+        fields.get('token') === formToken ? problemOf(password, fields.get('again') ?? '') : 'differ';
+      if (problem !== null) return sendPage(reply, 422, form(frame, problem));
+      const read = readLetter(octets);
+      if (!read) return noLetter(session, request, reply);
+      // Nine of ten sessions never need it, and it is larger than all else.
+      const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');
+      const made = makePdf({
+        ...{ octets: read.octets, entity: read.entity, language, password },
+        template: templateOf(look, language),
+        algorithm: 'aes-256',
+        recipient: session.start.address,
+        reply: null,
+        attachOriginal: false,
+        nowMs: Date.now(),
+      });
+      if ('refused' in made) return sendPage(reply, 422, form(frame, 'odd-character'));
+      const name = safeName(
+        `${header.subject || webmailTexts(language)('mailbox.noSubject')}.pdf`,
+        'message.pdf',
+      );
+      return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(made.pieces));
+    }),
+  );
+}
+
+function templateOf({ organisation, logo }: Frame['look'], language: Frame['language']): PdfTemplate {
+  const template = standardTemplate(organisation, language);
+  const isPicture = logo !== null && /^image\/(?:png|jpeg)$/.test(logo.type);
+  return isPicture ? { ...template, logo: Buffer.from(logo.base64, 'base64') } : template;
 }

@@ -7,7 +7,6 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
 import { readFields, takeUpload } from '#node/partners/page-kit/upload.ts';
 import { noLetterPage } from '#node/partners/webmail/pages/letter-pages.ts';
-import { otherAccountPage, sentPage } from '#node/partners/webmail/pages/written-pages.ts';
 import type { AboutLetter } from '#node/partners/webmail/writing/about-letter.ts';
 import { NO_DRAFT, newUploadId, placeIn } from '#node/partners/webmail/writing/drafts.ts';
 import { isOfDomains, othersIn } from '#node/partners/webmail/writing/known-people.ts';
@@ -20,12 +19,12 @@ import {
   type WrittenForm,
 } from '#node/partners/webmail/writing/written-form.ts';
 import { derivedId } from '#node/storage/spool/spool-id.ts';
-import { serveDrafts } from './serve-drafts.ts';
 import type { Session } from './session.ts';
-import { waitingNames } from './waiting-names.ts';
-import { languageOf, writingPages } from './writing-pages.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import { webmailTexts } from '../pages/texts.ts';
+import { draftsPage, otherAccountPage, sentPage } from '#node/partners/webmail/pages/write-page.ts';
+import { formOf, waitingNames } from './session.ts';
+import { languageOf, type WritingPages, writingPages } from './writing-pages.ts';
 
 const UPLOADS_MAX = 10; // At the same time, in one session; some MB of memory each.
 
@@ -202,5 +201,46 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
     });
 
     serveDrafts(app, session, pages);
+  });
+}
+
+/** `app` hands over forms with files unread. */
+function serveDrafts(app: FastifyInstance, session: Session, pages: WritingPages): void {
+  const writing = (): Writing => writingOf(session);
+
+  /** The script asks for JSON; without one it is a button. */
+  app.post('/draft', async (request, reply) => {
+    const fields = await readFields(request.raw, request.headers);
+    const form = readForm(fields);
+    if (!form || fields.get('token') !== pages.formToken()) {
+      const page = otherAccountPage(session.frame(request, null), fields.get('message') ?? '');
+      return sendPage(reply, 422, page);
+    }
+    const draft = placeIn(fields);
+    try {
+      const { place, isApart } = await writing().drafts.keep(draft, form);
+      if (request.headers.accept === 'application/json') return { ...place, isApart };
+      const t = webmailTexts(languageOf(request));
+      const done = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
+      const letter = await pages.about(request, form);
+      const shown = await pages.show(request, reply, 200, { form, draft: place, about: letter, done });
+      letter?.close();
+      return shown;
+    } catch {
+      // A full disk, or a server that ends: the text is still there.
+      const told = pages.problem(request, 'unavailableText');
+      return pages.show(request, reply, 503, { form, draft, about: null, told });
+    }
+  });
+
+  app.get('/drafts', async (request, reply) => {
+    const list = await writing().drafts.list();
+    return sendPage(reply, 200, draftsPage(session.frame(request, null), list, session.formToken));
+  });
+
+  app.post('/drafts', async (request, reply) => {
+    const fields = formOf(request, session);
+    if (fields) await writing().drafts.remove(fields.get('draft') ?? '');
+    return reply.redirect('./drafts', 303);
   });
 }

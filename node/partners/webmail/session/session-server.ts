@@ -13,7 +13,7 @@ import { html } from '#node/partners/page-kit/html.ts';
 import { acceptForms, pathOf, rootOf, sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import { type OpenMailbox, openMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { damagedPage } from '#node/partners/webmail/pages/letter-pages.ts';
-import { mailboxNav } from '#node/partners/webmail/pages/mailbox-nav.ts';
+import { mailboxNav } from '#node/partners/webmail/pages/ways.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import {
   hasSecondFactor,
@@ -26,12 +26,9 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { boxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
-import { serveAccount } from './serve-account.ts';
+import { serveAccount, serveOwnKey, servePassword } from './serve-account.ts';
 import { serveLetters } from './serve-letters.ts';
-import { serveOwnKey } from './serve-own-key.ts';
-import { servePassword } from './serve-password.ts';
-import { serveSecondFactor } from './serve-second-factor.ts';
-import { serveSecondStep } from './serve-second-step.ts';
+import { serveSecondFactor, serveSecondStep } from './serve-second-factor.ts';
 import { serveWriting } from './serve-writing.ts';
 import { formOf, KEY_FIELD, LANGUAGE_FIELD, type Session, type SignInForm } from './session.ts';
 import { SESSION_MS_MAX, type SessionStart } from './session-calls.ts';

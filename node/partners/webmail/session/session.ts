@@ -55,3 +55,8 @@ export function formOf(
   const fields = request.body;
   return fields instanceof URLSearchParams && fields.get('token') === formToken ? fields : null;
 }
+
+/** Sent messages that no gateway has yet, by their names in the mailbox. */
+export async function waitingNames(parent: ParentCalls): Promise<readonly string[]> {
+  return (await parent.call<readonly string[]>('waiting', {})).map((id) => `s.${id}`);
+}

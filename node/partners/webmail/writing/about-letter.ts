@@ -7,18 +7,43 @@ import { cleanLine } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { textLines } from '#domain/kernel/text/text-lines.ts';
-import { textOf } from '#domain/partners/pdf/part-text.ts';
+import { textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import { endingOf } from '#node/formats/pdf/attach.ts';
 import type { EnclosedFile } from '#node/partners/page-kit/message-upload.ts';
 import { dateTimeText } from '#node/partners/page-kit/texts.ts';
-import { letterFiles } from '#node/partners/webmail/mailbox/letter-files.ts';
+import { letterFiles, type ReadLetter, readLetter } from '#node/partners/webmail/mailbox/letter-parts.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import { type ReadLetter, readLetter } from '#node/partners/webmail/mailbox/read-letter.ts';
+import { webmailTexts } from '../pages/texts.ts';
 import { type HtmlText, htmlText } from './html-text.ts';
-import { QUOTE_CHARS_MAX, quotedText } from './quoted-text.ts';
 import type { WritingKind } from './written-form.ts';
+
+/** The text of a letter below the answer to it, or in a mail that passes it on; as mail programs write it. Pure. */
+interface QuotedLetter {
+  readonly from: string;
+  readonly to: string;
+  readonly subject: string;
+  readonly date: string;
+  readonly text: string;
+}
+
+/** Longer ones are cut: whoever is answered has the letter. */
+const QUOTE_CHARS_MAX = 100_000;
+
+export function quotedText(language: Language, isForward: boolean, letter: QuotedLetter): string {
+  const t = webmailTexts(language);
+  const { from, date } = letter;
+  const isCut = letter.text.length > QUOTE_CHARS_MAX;
+  const text = `${letter.text.slice(0, QUOTE_CHARS_MAX).replace(/\r\n?/g, '\n').trimEnd()}${isCut ? '\n[…]' : ''}`;
+  if (isForward) {
+    const fields = ['from', 'to', 'date', 'subject'] as const;
+    const head = fields.map((field) => `${t(`quote.${field}`)}: ${letter[field]}`).join('\n');
+    return `\n\n---------- ${t('quote.forwarded')} ----------\n${head}\n\n${text}\n`;
+  }
+  const lines = text.split('\n').map((line) => (line.startsWith('>') ? `>${line}` : `> ${line}`.trimEnd()));
+  return `\n\n${t('quote.wrote', { date, from })}\n${lines.join('\n')}\n`;
+}
 
 export interface AboutLetter {
   readonly header: LetterHeader;

@@ -1,7 +1,7 @@
 /** Drafts of a mailbox: sealed to its key, each change another version, so that what two devices write is told apart. */
 import type { KeyObject } from 'node:crypto';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
-import { openOwnFile } from '#node/partners/webmail/mailbox/open-own-file.ts';
+import { openOwnFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';

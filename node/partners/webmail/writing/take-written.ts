@@ -13,8 +13,8 @@ import { ITEM_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import type { PostBox } from '#node/partners/webmail/store/post-box.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { sealedFileAt } from './sealed-file-at.ts';
 import type { WritingCalls } from './writing-calls.ts';
+import { sealedFileAt } from './writing-calls.ts';
 
 const COPIES = 4; // To the gateways and to the mailbox, in base64; the latter twice for a moment.
 const READ_BYTES = 1024 * 1024; // Each piece is a write of the store.

@@ -7,10 +7,10 @@ import { mkdirSync } from 'node:fs';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import type { WrittenHeader } from '#domain/partners/webmail/written.ts';
 import type { AnswerFile } from '#node/partners/page-kit/message-upload.ts';
-import { spoolFile } from '#node/partners/page-kit/spool-file.ts';
+import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { type SealedTo, sealedFolder } from './sealed-file-at.ts';
+import { type SealedTo, sealedFolder } from './writing-calls.ts';
 
 export interface WrittenFiles {
   /** The headers are asked for at the end. */

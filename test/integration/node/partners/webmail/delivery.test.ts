@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import type { Link } from '#node/mail/send/connections/connection.ts';
 import { openWebmailLink } from '#node/mail/send/connections/webmail-connection.ts';
 import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { readDelivery } from '#node/partners/webmail/link/read-delivery.ts';
+import { readDelivery } from '#node/partners/webmail/link/link-server.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';

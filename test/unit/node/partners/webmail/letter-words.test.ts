@@ -5,8 +5,8 @@ import { textLines } from '#domain/kernel/text/text-lines.ts';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { letterSearch } from '#node/partners/webmail/mailbox/search-letters.ts';
-import { dayWords } from '#node/partners/webmail/pages/day-words.ts';
-import { textHtml } from '#node/partners/webmail/pages/text-html.ts';
+import { textHtml } from '#node/partners/webmail/pages/letter-parts-html.ts';
+import { dayWords } from '#node/partners/webmail/pages/texts.ts';
 
 const header: LetterHeader = {
   ...{

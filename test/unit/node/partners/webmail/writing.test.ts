@@ -12,10 +12,10 @@ import { pino } from 'pino';
 import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { openPostBox, type PostBox } from '#node/partners/webmail/store/post-box.ts';
+import { quotedText } from '#node/partners/webmail/writing/about-letter.ts';
 import { htmlText } from '#node/partners/webmail/writing/html-text.ts';
 import { knownPeople, othersIn } from '#node/partners/webmail/writing/known-people.ts';
 import { ownKeyProblem } from '#node/partners/webmail/writing/own-key.ts';
-import { quotedText } from '#node/partners/webmail/writing/quoted-text.ts';
 import { writtenTaker } from '#node/partners/webmail/writing/take-written.ts';
 import { beginForm, draftOctets, readDraft, readForm } from '#node/partners/webmail/writing/written-form.ts';
 
