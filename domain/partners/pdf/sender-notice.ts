@@ -7,7 +7,7 @@
 import type { Language } from '#domain/kernel/language.ts';
 import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
-import { dayInWords } from './date-words.ts';
+import { dayInWords } from './date-format.ts';
 import { type PasswordProblem, spokenDigits } from './password-form.ts';
 
 /** `files`: the password for attachments that went by webmail, apart from the mail. */

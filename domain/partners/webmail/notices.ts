@@ -3,8 +3,8 @@
  */
 import type { Language } from '#domain/kernel/language.ts';
 import { isolated } from '#domain/kernel/text/bidi.ts';
+import { dayInWords, inWords, sizeInWords } from '#domain/partners/pdf/date-format.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
-import { dayInWords, inWords, sizeInWords } from '../pdf/date-words.ts';
 
 export interface AccountMail {
   readonly subject: string;

@@ -1,7 +1,7 @@
 /** `sealgate webmail token`, on the machine of a webmail server: what the gateways need to know it, also while it runs. */
 import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { besideTryOut } from '#node/partners/webmail/beside-try-out.ts';
+import { besideTryOut } from '#node/partners/webmail/demo-settings.ts';
 import { newToken } from '#node/partners/webmail/link/pairing.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { type Command, UsageError } from './command.ts';

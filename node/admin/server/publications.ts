@@ -3,7 +3,7 @@
  * `/crl/`, and, when `web.crl` is set, on a port that serves nothing else.
  */
 import { fastify } from 'fastify';
-import { type Publications, servePublications } from '#node/partners/key-server/lists/serve-publications.ts';
+import { type Publications, servePublications } from '#node/partners/key-server/serve-publications.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 

@@ -25,7 +25,7 @@ import {
 } from '#node/admin/server/api/request-guard.ts';
 import { serveRestApi } from '#node/admin/server/rest/rest-server.ts';
 import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
-import { type Publications, servePublications } from '#node/partners/key-server/lists/serve-publications.ts';
+import { type Publications, servePublications } from '#node/partners/key-server/serve-publications.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';

@@ -1,5 +1,5 @@
 /** The heading of a mail that another one forwards. */
-import { dateInWords } from '#domain/partners/pdf/date-words.ts';
+import { dateInWords } from '#domain/partners/pdf/date-format.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';

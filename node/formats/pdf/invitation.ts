@@ -4,7 +4,7 @@
  * The clock is the one it was written by. The file itself stays attached, for the calendar.
  */
 import ICAL from 'ical.js';
-import { rangeInWords } from '#domain/partners/pdf/date-words.ts';
+import { rangeInWords } from '#domain/partners/pdf/date-format.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 

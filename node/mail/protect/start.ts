@@ -24,7 +24,7 @@ import { watchPdfWaits } from '#node/mail/protect/pdf/pending-passwords.ts';
 import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { LineEnd } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
-import { startDesk } from '#node/mail/protect/portal-backend/start-desk.ts';
+import { startDesk } from '#node/mail/protect/portal-backend/start-backend.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
 import { keepSendingTlsReports } from '#node/mail/protect/tls-reports/send-reports.ts';

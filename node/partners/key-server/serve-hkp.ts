@@ -5,9 +5,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
-import { allowPages, KEY_AGE_MAX_S, sendMissing, sendNothing, sendText } from './plain-answers.ts';
-import type { Found, KeySource } from './questions/look-ups.ts';
-import type { PublishedKey, PublishedPerson } from './questions/port.ts';
+import type { PublishedKey, PublishedPerson } from './lookup/port.ts';
+import type { Found, KeySource } from './lookup/rate-limit.ts';
+import { allowPages, KEY_AGE_MAX_S, sendMissing, sendNothing, sendText } from './responses.ts';
 
 const ID = /^0x([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
 const SEARCH_CHARS_MAX = 1000; // An address with a name before it.

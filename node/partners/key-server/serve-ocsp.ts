@@ -5,8 +5,8 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { ocspHeaders, questionInPath, REQUEST_BYTES_MAX } from '#node/pki/revocation/ocsp-http.ts';
 import type { OcspAnswer } from '#node/pki/revocation/ocsp-responder.ts';
-import { sendMissing, sendText } from './plain-answers.ts';
-import type { LookUp } from './questions/look-ups.ts';
+import type { LookUp } from './lookup/rate-limit.ts';
+import { sendMissing, sendText } from './responses.ts';
 
 const PATH = '/ocsp';
 

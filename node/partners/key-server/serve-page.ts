@@ -9,10 +9,10 @@ import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
 import { serveAssets } from '../page-kit/app.ts';
 import { sendPage } from '../page-kit/http.ts';
-import { searchPage } from './pages/search-page.ts';
-import { sendMissing, sendNothing } from './plain-answers.ts';
-import type { KeySource } from './questions/look-ups.ts';
-import type { PublishedAuthority, PublishedPerson } from './questions/port.ts';
+import type { PublishedAuthority, PublishedPerson } from './lookup/port.ts';
+import type { KeySource } from './lookup/rate-limit.ts';
+import { sendMissing, sendNothing } from './responses.ts';
+import { searchPage } from './search-page.ts';
 
 const TYPED_CHARS_MAX = 320;
 

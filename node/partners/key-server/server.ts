@@ -10,18 +10,18 @@ import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { createPublicApp } from '../page-kit/app.ts';
+import type { KeySource } from './lookup/rate-limit.ts';
+import { sendNothing, sendText } from './responses.ts';
+import { serveHkp } from './serve-hkp.ts';
+import { type OcspSource, serveOcsp } from './serve-ocsp.ts';
+import { servePage } from './serve-page.ts';
 import {
   knownAuthorities,
   type Publications,
   publicationAt,
   servePublications,
-} from './lists/serve-publications.ts';
-import { sendNothing, sendText } from './plain-answers.ts';
-import type { KeySource } from './questions/look-ups.ts';
-import { serveHkp } from './serve-hkp.ts';
-import { type OcspSource, serveOcsp } from './serve-ocsp.ts';
-import { servePage } from './serve-page.ts';
-import { serveWebKeys } from './serve-web-keys.ts';
+} from './serve-publications.ts';
+import { serveWebKeys } from './serve-wkd.ts';
 
 /** What all HTTP listeners of the key server are: limits, headers, and plain words for what goes wrong. */
 const BODY_BYTES_MAX = 64 * 1024; // A form with an address; a question about certificates has some hundred octets.

@@ -1,6 +1,6 @@
 /**
  * The `publish` process: the key server for the outside. It holds nothing; what it tells it asks of `web`, one exact address
- * or key at a time (questions/port.ts).
+ * or key at a time (lookup/port.ts).
  */
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { OcspAnswer } from '#node/pki/revocation/ocsp-responder.ts';
@@ -11,8 +11,8 @@ import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { directorySearch } from './ldap/search.ts';
 import { startLdap } from './ldap/start-ldap.ts';
-import { publicKeysClient } from './questions/client.ts';
-import { lookUps } from './questions/look-ups.ts';
+import { publicKeysClient } from './lookup/client.ts';
+import { lookUps } from './lookup/rate-limit.ts';
 import { startServer } from './server.ts';
 
 const contextOf = (certificate: ServerCertificate): SecureContext =>

@@ -7,10 +7,10 @@
 
 import { createHash } from 'node:crypto';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { passwordsOfLetter } from '#domain/partners/pdf/letter-password.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import { pdfAddressDecider, pdfAddressStream } from '#domain/partners/pdf/pdf-address.ts';
 import { pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { passwordsOfLetter } from '#domain/partners/pdf/reply-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';

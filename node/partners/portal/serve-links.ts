@@ -11,7 +11,7 @@ import {
   invitationPage,
   type SignInTrouble,
   signInPage,
-} from './pages/sign-in-page.ts';
+} from './pages/sign-in-pages.ts';
 import { fieldsOf, type Portal, plainFrame } from './portal.ts';
 
 type LinkRequest = FastifyRequest<{ Params: { link: string } }>;

@@ -9,8 +9,8 @@ import { PORTAL_LISTENER } from '#node/partners/portal/backend/port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { sendPage } from '../page-kit/http.ts';
 import { LETTER } from './cookies.ts';
-import { changePage, earlierPage, replyPage, sentPage, type ValidView } from './pages/reply-page.ts';
-import { deadEndPage } from './pages/sign-in-page.ts';
+import { changePage, earlierPage, replyPage, sentPage, type ValidView } from './pages/reply-pages.ts';
+import { deadEndPage } from './pages/sign-in-pages.ts';
 import { fieldsOf, type Portal, plainFrame } from './portal.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.

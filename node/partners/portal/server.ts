@@ -6,16 +6,16 @@
  * from another site is refused by Fetch Metadata, by the SameSite cookie, and by the token of the form.
  */
 import type { Server as HttpsServer } from 'node:https';
+import type { FastifyInstance } from 'fastify';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { cookies } from './cookies.ts';
-import { deadEndPage } from './pages/sign-in-page.ts';
-import { serveLinks } from './serve-links.ts';
-import { serveReplies } from './serve-replies.ts';
-import { type FastifyInstance } from 'fastify';
 import { BROWSER_CONNECTIONS, createPublicApp, serveAssets, UPLOAD_TIMEOUT_MS } from '../page-kit/app.ts';
 import { acceptForms, rejectCrossSitePosts, sendError, sendPage } from '../page-kit/http.ts';
+import { cookies } from './cookies.ts';
+import { deadEndPage } from './pages/sign-in-pages.ts';
 import { type Portal, type PortalParts, plainFrame } from './portal.ts';
+import { serveLinks } from './serve-links.ts';
+import { serveReplies } from './serve-replies.ts';
 
 const STRAY_BYTES_MAX = 1024; // Where there is no page nobody has a form to send.
 const FORM_BYTES_MAX = 1024 * 1024; // A kept text, percent-encoded, and a password.

@@ -1,10 +1,10 @@
 /** What the webmail server does for one session: it marks, keeps and tells, and sees nothing that is readable. */
 
-import type { Session, SessionParts } from './known-session.ts';
+import { neverRead } from './note-writer.ts';
 import { type ListedSignIn, SESSION_MS_MAX, type SessionCalls } from './session/session-calls.ts';
+import type { Session, SessionParts } from './session-state.ts';
 import { isTakenBack, isUnread } from './store/mailbox-rows.ts';
 import { mergedOwner, NO_OWNER_ROW, type OwnerRow } from './store/owner-row.ts';
-import { neverRead } from './write-note.ts';
 
 /** What is said last counts, also where the clock of a server was ahead when the former was said. */
 const after = (formerMs = 0): number => Math.max(Date.now(), formerMs + 1);

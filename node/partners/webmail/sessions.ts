@@ -8,10 +8,10 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import type { BegunSession, DoorCalls } from './front-end/door-calls.ts';
-import type { Session, SessionParts } from './known-session.ts';
+import type { BegunSession, DoorCalls } from './front-end/front-end-calls.ts';
 import { mailboxCalls } from './mailbox-calls.ts';
 import { type SessionChild, startSessionChild } from './session-child.ts';
+import type { Session, SessionParts } from './session-state.ts';
 import { isClosedByOwner, type MailboxRow } from './store/mailbox-rows.ts';
 import { secondFactorOf } from './store/owner-row.ts';
 

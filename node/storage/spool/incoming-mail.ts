@@ -9,8 +9,8 @@
 import { renameSync, rmSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
-import type { WrittenHeader } from '#domain/partners/webmail/written.ts';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { WrittenHeader } from '#domain/partners/webmail/submission.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { endOfTick } from '#node/platform/runtime/batch.ts';
 import type { FolderSync } from './folder-sync.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { recallLetter } from '#node/partners/webmail-accounts/recall-letter.ts';
+import { recallLetter } from '#node/partners/webmail-accounts/recall-message.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';

@@ -7,11 +7,11 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { carrierText } from '#domain/partners/pdf/carrier-mail.ts';
-import { dateInWords, dayInWords, inWords } from '#domain/partners/pdf/date-words.ts';
+import { dateInWords, dayInWords, inWords } from '#domain/partners/pdf/date-format.ts';
+import { templateInUse } from '#domain/partners/pdf/effective-template.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
-import { templateInUse } from '#domain/partners/pdf/template-in-use.ts';
 import { DEFAULT_TEMPLATE, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { layoutContext } from '#node/formats/pdf/layout/block.ts';

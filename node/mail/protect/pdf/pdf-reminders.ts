@@ -6,7 +6,7 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
-import { dayInWords } from '#domain/partners/pdf/date-words.ts';
+import { dayInWords } from '#domain/partners/pdf/date-format.ts';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
   type PdfPair,

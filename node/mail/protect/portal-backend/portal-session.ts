@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { isSessionGood } from '#domain/partners/pdf/letter-password.ts';
 import { pdfSessionStream, pdfSessionsDecider } from '#domain/partners/pdf/pdf-sessions.ts';
+import { isSessionGood } from '#domain/partners/pdf/reply-passwords.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';

@@ -5,7 +5,7 @@ import {
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
-import { openAbout } from '#node/partners/webmail/protocol/about-letter.ts';
+import { openAbout } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

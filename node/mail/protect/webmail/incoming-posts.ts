@@ -9,8 +9,8 @@
 import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { isWrittenBy, readWrittenName, type WrittenHeader } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import { isWrittenBy, readWrittenName, type WrittenHeader } from '#domain/partners/webmail/written.ts';
 import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 import {

@@ -4,14 +4,14 @@
  */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
-import { mailboxNewsDecider, mailboxNewsStream } from '#domain/partners/webmail/mailbox-news.ts';
+import { mailboxNewsDecider, mailboxNewsStream } from '#domain/partners/webmail/mailbox-notifications.ts';
 import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import type { AboutLetter } from '#node/partners/webmail/protocol/about-letter.ts';
+import type { AboutLetter } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
 import type { SenderPorts } from './notify-sender.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 
 type News = Extract<Note, { note: 'waiting' | 'ending' }>;
 

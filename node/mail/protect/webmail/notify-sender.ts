@@ -6,11 +6,11 @@
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
-import type { LetterCommand, LetterFate, ToldOfLetter } from '#domain/partners/webmail/letter-fate.ts';
-import { letterDecider, letterStream } from '#domain/partners/webmail/letter-fate.ts';
+import type { LetterCommand, LetterFate, ToldOfLetter } from '#domain/partners/webmail/message-status.ts';
+import { letterDecider, letterStream } from '#domain/partners/webmail/message-status.ts';
 import { type LetterNews, letterNotice } from '#domain/partners/webmail/notices.ts';
 import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
-import type { AboutLetter } from '#node/partners/webmail/protocol/about-letter.ts';
+import type { AboutLetter } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

@@ -1,6 +1,6 @@
 /** Takes back the letters that their sender has named; false when none is in a mailbox. Rejects as the log does: the answer waits then, as any mail. */
 
-import { recallItem } from '#node/partners/webmail-accounts/recall-letter.ts';
+import { recallItem } from '#node/partners/webmail-accounts/recall-message.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';

@@ -7,7 +7,7 @@
  */
 
 import { renameSync, writeFileSync } from 'node:fs';
-import type { News } from '#node/partners/webmail/protocol/news.ts';
+import type { News } from '#node/partners/webmail/protocol/poll.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';

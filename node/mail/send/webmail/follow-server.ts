@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type News, newsSchema } from '#node/partners/webmail/protocol/news.ts';
+import { type News, newsSchema } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import type { PostsFolder } from './posts-folder.ts';

@@ -1,6 +1,6 @@
 /** Sees to it that the webmail servers hold the same: copies when one has changed, and knows since when one lacks something. */
 
-import type { News } from '#node/partners/webmail/protocol/news.ts';
+import type { News } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { copyFailedSignIns, copyMailboxes, replaceLost } from './copy-mailboxes.ts';
 import type { ServerLine } from './server-client.ts';

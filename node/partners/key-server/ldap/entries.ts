@@ -8,7 +8,7 @@
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
-import type { PublishedKey, PublishedPerson } from '#node/partners/key-server/questions/port.ts';
+import type { PublishedKey, PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
 import type { Entry } from './message.ts';
 import { nameBelow } from './names.ts';
 

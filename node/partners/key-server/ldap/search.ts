@@ -5,7 +5,7 @@
  * Mail programs put a star behind what was typed (`mail=jo@example.org*`) or before it; an address is whole with it, too.
  */
 import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
-import type { Found, KeySource } from '#node/partners/key-server/questions/look-ups.ts';
+import type { Found, KeySource } from '#node/partners/key-server/lookup/rate-limit.ts';
 import { entryOfKey, entryOfPerson } from './entries.ts';
 import { attributeName, type Filter, matches } from './filter.ts';
 import { type Entry, RESULT, type ResultCode, type SearchRequest } from './message.ts';

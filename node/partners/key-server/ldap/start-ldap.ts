@@ -2,7 +2,7 @@
 import { createServer, type Server } from 'node:net';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type ConversationParts, converse } from './conversation.ts';
+import { type ConversationParts, converse } from './connection.ts';
 
 const CONNECTIONS = { most: 500, perNetwork: 50 };
 

@@ -5,7 +5,7 @@
 const language = document.documentElement.lang;
 const words = (options) => new Intl.DateTimeFormat(language === 'en' ? 'en-GB' : language, options);
 
-/** As pages/day-words.ts, for this place. */
+/** As mailbox/texts.ts, for this place. */
 function dayWords(date, now) {
   const midnight = (one) => new Date(one.getFullYear(), one.getMonth(), one.getDate());
   const days = Math.round((midnight(now) - midnight(date)) / 86_400_000);

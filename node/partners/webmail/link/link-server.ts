@@ -6,13 +6,18 @@
  *   PUT  /settings      SharedSettings
  *   POST /deliveries    a mail (delivery.ts); 204 when it is on stable storage
  *   /news, /posts       what partners have written (serve-posts.ts)
- *   /copying, /changes, /rows, /items, /seen, /lost: copies between two webmail servers (copies.ts)
+ *   /copying, /changes, /rows, /items, /seen, /lost: copies between two webmail servers (serve-replication.ts)
  */
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import fastify, { type FastifyInstance, type FastifyRequest } from 'fastify';
 import { z } from 'zod';
+import {
+  DELIVERY_BYTES_MAX,
+  type Delivery,
+  deliverySchema,
+} from '#node/partners/webmail/protocol/delivery.ts';
 import { type GatewayTime, TIME_FIELD } from '#node/partners/webmail/protocol/gateway-time.ts';
 import {
   type SharedSettings,
@@ -20,19 +25,14 @@ import {
 } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { FailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { StoreFull } from '#node/partners/webmail/store/item-files.ts';
+import { isOf, keyMark } from '#node/partners/webmail/store/mailbox-rows.ts';
+import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { serveCopies } from './copies.ts';
 import type { Paired, Pairing } from './pairing.ts';
 import { type PostsParts, servePosts } from './serve-posts.ts';
-import {
-  DELIVERY_BYTES_MAX,
-  type Delivery,
-  deliverySchema,
-} from '#node/partners/webmail/protocol/delivery.ts';
-import { isOf, keyMark } from '#node/partners/webmail/store/mailbox-rows.ts';
-import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { serveCopies } from './serve-replication.ts';
 
 /** Reads what a gateway gives: what it says of the mail, and the sealed octets behind, as they come. */
 const TOLD_BYTES_MAX = 64 * 1024;

@@ -9,9 +9,9 @@
 import { createReadStream, statSync } from 'node:fs';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import { NEWS_WAIT_MS, type News } from '#node/partners/webmail/protocol/news.ts';
+import { NEWS_WAIT_MS, type News } from '#node/partners/webmail/protocol/poll.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import type { PostBox } from '#node/partners/webmail/store/post-box.ts';
+import type { PostBox } from '#node/partners/webmail/store/outbox.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
 
 const POLL_MS = 1000; // Changes of mailboxes are told together.

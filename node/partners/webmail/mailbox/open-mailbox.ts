@@ -1,12 +1,12 @@
 /** A mailbox whose key is open: what lies in it, newest first, and each letter. */
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
-import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
-import { CATALOGUED_MIN, HeaderCatalogue, headerKey, type NewCatalogue } from './header-catalogue.ts';
+import { CATALOGUED_MIN, HeaderCatalogue, headerKey, type NewCatalogue } from './header-index.ts';
 
 export interface ListedLetter {
   readonly row: ItemRow;

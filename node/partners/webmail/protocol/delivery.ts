@@ -50,7 +50,7 @@ export const deliverySchema = z.strictObject({
       name: z.string().regex(ITEM_NAME),
       atMs,
       expiresAtMs: atMs.nullable(),
-      /** For the gateways, who get it back with each note on the letter (about-letter.ts). */
+      /** For the gateways, who get it back with each note on the letter (message-metadata.ts). */
       about: z.string().regex(ABOUT_LETTER).optional(),
       /** Not announced yet: the server says then that it is there, unless it is read. */
       announceAtMs: atMs.optional(),

@@ -2,8 +2,11 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { problemOfChosen } from '#domain/partners/pdf/password-form.ts';
-import { KEY_FILE_BYTES_MAX } from '#domain/partners/webmail/written.ts';
+import { KEY_FILE_BYTES_MAX } from '#domain/partners/webmail/submission.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
+import { type Writing, writingOf } from '#node/partners/webmail/compose/composer.ts';
+import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
+import { ownKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
 import {
   type AccountPasswordForm,
   accountPage,
@@ -12,15 +15,12 @@ import {
   ownKeyPage,
   ownKeySentPage,
   passwordPage,
-} from '#node/partners/webmail/pages/account-page.ts';
-import { newUploadId } from '#node/partners/webmail/writing/drafts.ts';
-import { type Writing, writingOf } from '#node/partners/webmail/writing/open-writing.ts';
-import { ownKeyProblem } from '#node/partners/webmail/writing/own-key.ts';
+} from '#node/partners/webmail/pages/account-pages.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
+import { writingPages } from './compose-view.ts';
 import { formOf, type Session } from './session.ts';
 import type { ListedSignIn } from './session-calls.ts';
-import { browserNames, openSignIn } from './sign-in-facts.ts';
-import { writingPages } from './writing-pages.ts';
+import { browserNames, openSignIn } from './sign-in-details.ts';
 
 const SESSION_ID = /^[0-9a-f]{16}$/;
 

@@ -2,10 +2,10 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+import type { WritingCalls } from '#node/partners/webmail/compose/compose-calls.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { SignIn } from '#node/partners/webmail/store/owner-row.ts';
-import type { WritingCalls } from '#node/partners/webmail/writing/writing-calls.ts';
 
 /** No session lasts longer. */
 export const SESSION_MS_MAX = 12 * 3_600_000;

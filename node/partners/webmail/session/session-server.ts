@@ -12,27 +12,27 @@ import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { html } from '#node/partners/page-kit/html.ts';
 import { acceptForms, pathOf, rootOf, sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import { type OpenMailbox, openMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import { damagedPage } from '#node/partners/webmail/pages/letter-pages.ts';
-import { mailboxNav } from '#node/partners/webmail/pages/ways.ts';
-import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import {
   hasSecondFactor,
   NO_SECOND_FACTOR,
   openSecondFactor,
   type SecondFactor,
   sealSecondFactor,
-} from '#node/partners/webmail/second-factor/second-factor.ts';
+} from '#node/partners/webmail/mailbox/second-factor.ts';
+import { damagedPage } from '#node/partners/webmail/pages/message-pages.ts';
+import { mailboxNav } from '#node/partners/webmail/pages/navigation.ts';
+import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { boxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { serveAccount, serveOwnKey, servePassword } from './serve-account.ts';
-import { serveLetters } from './serve-letters.ts';
-import { serveSecondFactor, serveSecondStep } from './serve-second-factor.ts';
-import { serveWriting } from './serve-writing.ts';
+import { serveWriting } from './serve-compose.ts';
+import { serveLetters } from './serve-folders.ts';
+import { serveSecondFactor, serveSecondStep } from './serve-two-factor.ts';
 import { formOf, KEY_FIELD, LANGUAGE_FIELD, type Session, type SignInForm } from './session.ts';
 import { SESSION_MS_MAX, type SessionStart } from './session-calls.ts';
-import { sealSignIn } from './sign-in-facts.ts';
+import { sealSignIn } from './sign-in-details.ts';
 
 const IDLE_MS = 30 * 60_000;
 /** Until the second factor is there. */

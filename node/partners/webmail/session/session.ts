@@ -4,7 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import type { SecondFactor } from '#node/partners/webmail/second-factor/second-factor.ts';
+import type { SecondFactor } from '#node/partners/webmail/mailbox/second-factor.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import type { SessionStart } from './session-calls.ts';
 

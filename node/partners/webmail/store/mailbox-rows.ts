@@ -29,7 +29,7 @@ export interface ItemRow {
   readonly atMs: number;
   readonly expiresAtMs: number | null;
   readonly sizeBytes: number;
-  /** For the gateways; sealed (node/partners/webmail/protocol/about-letter.ts). */
+  /** For the gateways; sealed (node/partners/webmail/protocol/message-metadata.ts). */
   readonly about?: string;
   /** Its reader is told then that it is there. */
   readonly announceAtMs?: number;

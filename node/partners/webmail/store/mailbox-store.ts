@@ -22,14 +22,14 @@ import {
   mergedItem,
   mergedMailbox,
 } from './mailbox-rows.ts';
-import { type Change, type Derived, RowBook } from './row-book.ts';
+import { type Change, type Derived, RowBook } from './row-store.ts';
 
 /** How long two servers may be apart and still agree on what is gone. */
 const GONE_KEPT_MS = 30 * DAY_MS;
 /** The same, of what would have stayed for ever. */
 const GONE_FOREVER_MS = 400 * DAY_MS;
 const TIME_DIGITS = 15;
-/** The clock of letters (letter-clock.ts) comes first: it tells who has to know. */
+/** The clock of letters (message-timers.ts) comes first: it tells who has to know. */
 const LATE_MS = 3_600_000;
 
 const mailboxKey = (mailbox: string): string => `mailbox/${mailbox}`;

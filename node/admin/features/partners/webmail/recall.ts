@@ -4,8 +4,8 @@ import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-t
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { type RecallAnswer, recallLetter } from '#node/partners/webmail-accounts/recall-letter.ts';
 import type { WebmailService } from './webmail-types.ts';
+import { type RecallAnswer, recallLetter } from '#node/partners/webmail-accounts/recall-message.ts';
 
 const REFUSALS: Readonly<Record<Exclude<RecallAnswer, 'asked'>, string>> = {
   none: 'This mail lies in no mailbox of webmail.',

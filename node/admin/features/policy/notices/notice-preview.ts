@@ -8,7 +8,7 @@ import { statusReport } from '#domain/mail/status.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
 import { ALL_DOMAINS, type NoticeText } from '#domain/partners/notices/notice-template.ts';
-import { inWords } from '#domain/partners/pdf/date-words.ts';
+import { inWords } from '#domain/partners/pdf/date-format.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { NoticePreviewRequest } from './notices-types.ts';

@@ -5,7 +5,7 @@ import { answerableFor } from '#domain/mail/answerable.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import type { OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { dayInWords } from '#domain/partners/pdf/date-words.ts';
+import { dayInWords } from '#domain/partners/pdf/date-format.ts';
 import { type LinePorts, noticeId } from '../contracts/ports.ts';
 import type { PdfPassed } from '../contracts/rewritten-mail.ts';
 

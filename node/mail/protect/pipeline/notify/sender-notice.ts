@@ -13,7 +13,7 @@ import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
 import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
 import type { OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
 import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
-import { dayInWords, ownTimeInWords } from '#domain/partners/pdf/date-words.ts';
+import { dayInWords, ownTimeInWords } from '#domain/partners/pdf/date-format.ts';
 import {
   type NoticePassword,
   type RecipientOutcome,

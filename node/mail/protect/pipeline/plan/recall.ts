@@ -10,7 +10,7 @@ import type { FailureName } from '#domain/kernel/outcome.ts';
 import { mayBeAnswered } from '#domain/mail/notice.ts';
 import type { OpenedMail, OutgoingMail } from '#domain/mail/stages.ts';
 import { isHtml, shownTexts, textOfPart } from '#domain/mail/text-parts.ts';
-import { asksToTakeBack } from '#domain/partners/pdf/take-back-words.ts';
+import { asksToTakeBack } from '#domain/partners/pdf/recall-request.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import type { LinePorts } from '../contracts/ports.ts';

@@ -11,7 +11,7 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { excerptOf } from '#node/partners/key-server/answers/key-excerpt.ts';
+import { excerptOf } from '#node/partners/key-server/backend/key-excerpt.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import {

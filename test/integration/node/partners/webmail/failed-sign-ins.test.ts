@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import type { SessionParts } from '#node/partners/webmail/known-session.ts';
+import type { SessionParts } from '#node/partners/webmail/session-state.ts';
 import { sessionsOf } from '#node/partners/webmail/sessions.ts';
 import { failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';

@@ -1,7 +1,7 @@
 /** People of ours with real keys in a scratch log, as the key server sees them. */
 
-import { publicKeys } from '#node/partners/key-server/answers/public-keys.ts';
-import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
+import { publicKeys } from '#node/partners/key-server/backend/public-keys.ts';
+import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';

@@ -1,7 +1,7 @@
 /** The key server on a free port of the loopback, over whatever keys it is given. */
 import { pino } from 'pino';
-import { lookUps } from '#node/partners/key-server/questions/look-ups.ts';
-import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
+import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
+import { lookUps } from '#node/partners/key-server/lookup/rate-limit.ts';
 import { startServer } from '#node/partners/key-server/server.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';

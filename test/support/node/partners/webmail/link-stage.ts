@@ -13,7 +13,7 @@ import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import { type FailedSignIns, failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import { openPostBox, type PostBox } from '#node/partners/webmail/store/post-box.ts';
+import { openPostBox, type PostBox } from '#node/partners/webmail/store/outbox.ts';
 import type { LostItem } from '#node/partners/webmail/store/sweep.ts';
 import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { processLog } from '#node/platform/runtime/log.ts';

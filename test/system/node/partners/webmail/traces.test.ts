@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, it } from 'node:test';
-import type { LetterHeader } from '#domain/partners/webmail/letter.ts';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { openWebmailLink } from '#node/mail/send/connections/webmail-connection.ts';
 import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';

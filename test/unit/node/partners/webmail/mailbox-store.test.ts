@@ -12,7 +12,7 @@ import {
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import { RowsDamaged } from '#node/partners/webmail/store/row-book.ts';
+import { RowsDamaged } from '#node/partners/webmail/store/row-store.ts';
 import { compareFiles, removeDue } from '#node/partners/webmail/store/sweep.ts';
 import {
   chosenLock,

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { besideTryOut } from '#node/partners/webmail/beside-try-out.ts';
+import { besideTryOut } from '#node/partners/webmail/demo-settings.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';

@@ -9,7 +9,7 @@ const CLIENTS = [
   'node/cluster/peer/link/peer-client.ts', // Other gateways.
   'node/mail/send/connections/webmail-connection.ts', // The gateway's own webmail server.
   'node/mail/send/webmail/server-client.ts',
-  'node/partners/webmail/front-end/pass-on.ts', // A session process, on its Unix socket.
+  'node/partners/webmail/front-end/session-proxy.ts', // A session process, on its Unix socket.
   'node/platform/fetch/forward-proxy.ts',
   'node/platform/fetch/http-client.ts',
 ];

@@ -18,7 +18,7 @@ import {
 import { readMessage, sizeOfMessage } from '#node/partners/key-server/ldap/message.ts';
 import { directorySearch } from '#node/partners/key-server/ldap/search.ts';
 import { START_TLS } from '#node/partners/key-server/ldap/server-entries.ts';
-import type { PublicKeysPort, PublishedPerson } from '#node/partners/key-server/questions/port.ts';
+import type { PublicKeysPort, PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
 import { fuzz, fuzzSeed } from '../../../../../support/fault/mutation.ts';
 import {
   type RunningDirectory,

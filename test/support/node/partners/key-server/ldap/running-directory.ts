@@ -7,8 +7,8 @@ import { createSecureContext } from 'node:tls';
 import { pino } from 'pino';
 import { directorySearch } from '#node/partners/key-server/ldap/search.ts';
 import { startLdap } from '#node/partners/key-server/ldap/start-ldap.ts';
-import { lookUps } from '#node/partners/key-server/questions/look-ups.ts';
-import type { PublicKeysPort } from '#node/partners/key-server/questions/port.ts';
+import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
+import { lookUps } from '#node/partners/key-server/lookup/rate-limit.ts';
 
 export interface RunningDirectory {
   readonly port: number;

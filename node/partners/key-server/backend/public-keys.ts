@@ -1,0 +1,198 @@
+/**
+ * Which keys of our people strangers get, from the read models: what a person signs with now and what partners shall encrypt
+ * to. Retired and ended ones are never given; a revoked OpenPGP key is, to who asks for that very key, so that it is known to
+ * be revoked.
+ */
+
+import { setImmediate as breath } from 'node:timers/promises';
+import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
+import type {
+  PublicKeysPort,
+  PublishedCertificate,
+  PublishedKey,
+  PublishedPerson,
+} from '#node/partners/key-server/lookup/port.ts';
+import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
+import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
+import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { EnrolledPerson } from '#projections/people.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { excerptOf } from './key-excerpt.ts';
+import { publishedAuthorities } from './published-authorities.ts';
+
+/**
+ * Finds things by ids that have to be computed (a hash, a fingerprint), in a collection that only grows. What was added is
+ * looked at when it is first asked for, in slices, so that the process stays awake: 100,000 keys take about a second.
+ */
+const SLICE = 500; // Some milliseconds.
+
+class GrowingIndex<T> {
+  readonly #all: () => Iterable<T>;
+  /** Says whether something was seen before; a changed thing has another one. */
+  readonly #identityOf: (item: T) => unknown;
+  readonly #idsOf: (item: T) => readonly string[];
+  readonly #seen = new Set<unknown>();
+  readonly #found = new Map<string, T[]>();
+  #position = -1n;
+  #growing: Promise<void> = Promise.resolve();
+
+  constructor(
+    all: () => Iterable<T>,
+    identityOf: (item: T) => unknown,
+    idsOf: (item: T) => readonly string[],
+  ) {
+    this.#all = all;
+    this.#identityOf = identityOf;
+    this.#idsOf = idsOf;
+  }
+
+  /** `position`: of the log; nothing is looked through twice at the same one. */
+  async find(id: string, position: bigint): Promise<readonly T[]> {
+    // What failed once is told to who asked then, and never looked at again.
+    this.#growing = this.#growing.catch(() => {}).then(() => this.#grow(position));
+    await this.#growing;
+    return this.#found.get(id) ?? [];
+  }
+
+  async #grow(position: bigint): Promise<void> {
+    if (position === this.#position) return;
+    let looked = 0;
+    for (const item of this.#all()) {
+      const identity = this.#identityOf(item);
+      if (this.#seen.has(identity)) continue;
+      this.#seen.add(identity);
+      for (const id of this.#idsOf(item)) {
+        const same = this.#found.get(id);
+        if (same) same.push(item);
+        else this.#found.set(id, [item]);
+      }
+      looked += 1;
+      if (looked % SLICE === 0) await breath();
+    }
+    this.#position = position;
+  }
+}
+
+export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysPort {
+  const webKeyNames = new GrowingIndex(
+    () => models.people.people(),
+    ({ address }) => address,
+    ({ address }) => [webKeyName(address)],
+  );
+  const keyIds = new GrowingIndex(
+    () => models.ownKeys.all(),
+    ({ facts }) => facts,
+    ({ facts }) => (facts.technology === 'openpgp' ? partsOf(facts).map(keyIdOf) : []),
+  );
+
+  const byAddress = (address: string): PublishedPerson | null => {
+    const person = publishedPerson(models, address);
+    if (person === null) return null;
+    const certificates = certificatesOf(models, person.address, nowMs());
+    const openPgp = openPgpOf(models, person, nowMs());
+    if (certificates.length === 0 && openPgp === null) return null;
+    return { address: person.address, name: person.name, certificates, openPgp };
+  };
+
+  const authorities = publishedAuthorities(models, nowMs);
+
+  return {
+    async ofAddress({ address }) {
+      const parsed = parseMailbox(address);
+      return parsed.ok ? byAddress(parsed.address.text) : null;
+    },
+    async ofWebKeyName({ domain, name }) {
+      const found = await webKeyNames.find(`${name}@${canonicalDomain(domain)}`, models.position);
+      return found.map(({ address }) => byAddress(address)).find((one) => one !== null) ?? null;
+    },
+    async ofKey({ id }) {
+      const isWhole = id.length > 16;
+      const found = await keyIds.find(isWhole ? keyIdOf(id) : id, models.position);
+      // What the read models say now: a record may have changed since it was looked at.
+      const keys = found.flatMap(({ facts }) => models.ownKeys.get(facts.keyId) ?? []);
+      for (const key of keys.filter(({ facts }) => !isWhole || partsOf(facts).includes(id))) {
+        const published = inUse(models, key, nowMs()) ?? revoked(models, key);
+        if (published) return published;
+      }
+      return null;
+    },
+    async isPublished({ domain }) {
+      const canonical = canonicalDomain(domain);
+      return canonical !== null && isPublished(models, `@${canonical}`);
+    },
+    async look({ host, language }) {
+      const labels = (canonicalDomain(host) ?? '').split('.');
+      const domains = labels.map((_, i) => labels.slice(i).join('.'));
+      const ours = domains.find((domain) => isPublished(models, `@${domain}`));
+      return ours === undefined ? null : lookOfDomain(models, ours, language);
+    },
+    async authorities({ known }) {
+      const all = authorities();
+      return all.revision === known ? null : all;
+    },
+  };
+}
+
+const webKeyName = (address: string): string => {
+  const at = address.lastIndexOf('@');
+  return `${wkdName(address.slice(0, at))}${address.slice(at).toLowerCase()}`;
+};
+
+const partsOf = ({ publicKey }: OwnKey['facts']): string[] => fingerprintsOf(fromBase64Url(publicKey));
+
+const isPublished = (models: ReadModels, address: string): boolean =>
+  models.people.domainOf(address)?.published === true;
+
+function publishedPerson(models: ReadModels, address: string): EnrolledPerson | null {
+  return isPublished(models, address) ? models.people.person(address) : null;
+}
+
+function certificatesOf(models: ReadModels, address: string, atMs: number): PublishedCertificate[] {
+  const equipment = smimeEquipmentOf(models, address, atMs, 0);
+  if (equipment === null) return [];
+  const { encryption, signature } = equipment;
+  const chosen = encryption.certificate === signature.certificate ? [signature] : [encryption, signature];
+  return chosen.flatMap(({ certificate, keyId }) => {
+    const known = models.certificates.get(certificate);
+    if (known === null) return [];
+    const { certificate: der, chain } = ownCertificate(models, known, keyId);
+    return [{ der, chain }];
+  });
+}
+
+/** The person's own key record that mails are signed with now. */
+function openPgpInUse(models: ReadModels, person: EnrolledPerson, atMs: number): OwnKey | null {
+  const key = person.openPgp && models.ownKeys.get(person.openPgp.keyId);
+  return key?.status === 'active' && (person.openPgp?.notAfter ?? Infinity) > atMs ? key : null;
+}
+
+function openPgpOf(models: ReadModels, person: EnrolledPerson, atMs: number): PublishedKey | null {
+  const key = openPgpInUse(models, person, atMs);
+  if (key === null) return null;
+  // One key may serve several people; each has a record of it.
+  const shows = (address: string): boolean => {
+    const other = publishedPerson(models, address);
+    return other !== null && openPgpInUse(models, other, atMs)?.facts.publicKey === key.facts.publicKey;
+  };
+  return excerptOf(fromBase64Url(key.facts.publicKey), person.openPgp?.notAfter ?? null, shows);
+}
+
+function inUse(models: ReadModels, { facts }: OwnKey, atMs: number): PublishedKey | null {
+  const person = facts.owner.kind === 'person' ? publishedPerson(models, facts.owner.address) : null;
+  if (person === null || openPgpInUse(models, person, atMs)?.facts.keyId !== facts.keyId) return null;
+  return openPgpOf(models, person, atMs);
+}
+
+/** Only with its revocation: without it, it would pass for a good one. */
+function revoked(models: ReadModels, { status, facts }: OwnKey): PublishedKey | null {
+  if (status !== 'revoked') return null;
+  const shows = (address: string): boolean =>
+    isPublished(models, address) &&
+    models.ownKeys.ofAddress(address).some((key) => key.facts.publicKey === facts.publicKey);
+  const excerpt = excerptOf(fromBase64Url(facts.publicKey), null, shows);
+  return excerpt?.revoked ? excerpt : null;
+}

@@ -1,0 +1,54 @@
+/** Certificates and revocation lists of all our own authorities, with the addresses that certificates name for them. */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { PublishedAuthorities, PublishedAuthority } from '#node/partners/key-server/lookup/port.ts';
+import { certificateAddress, listOf } from '#node/pki/ca/own-authority.ts';
+import type { ActiveAuthority } from '#projections/authorities.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+/** Made anew only after a change: a list may have thousands of lines. */
+export function publishedAuthorities(models: ReadModels, nowMs: () => number): () => PublishedAuthorities {
+  let made: PublishedAuthorities | null = null;
+  return () => {
+    const { revision } = models.authorities;
+    if (made?.revision !== revision) {
+      const all = [...models.authorities.authorities()];
+      made = { revision, authorities: all.map((authority) => published(models, authority, nowMs())) };
+    }
+    return made;
+  };
+}
+
+/** `/crl/<authority>.crl` and `.cer`, and whatever paths the authority's certificates name. */
+function published(models: ReadModels, authority: ActiveAuthority, atMs: number): PublishedAuthority {
+  const { facts, crl } = authority;
+  const { authorityId, sha256, der, notAfter, crlUrl, purpose } = facts;
+  const bytes = fromBase64Url(der);
+  const { subject } = readCertificate(bytes);
+  const own = `/crl/${authorityId}`;
+  const certificate = {
+    paths: [`${own}.cer`, pathOf(certificateAddress(crlUrl))],
+    mediaType: 'application/pkix-cert', // RFC 2585 §4.1
+    bytes,
+    modifiedMs: 0,
+    untilMs: notAfter,
+  };
+  const list = crl && {
+    paths: [`${own}.crl`, pathOf(crlUrl)],
+    mediaType: 'application/pkix-crl', // RFC 2585 §4.2
+    bytes: listOf(authority) ?? new Uint8Array(),
+    modifiedMs: crl.thisUpdate,
+    untilMs: crl.nextUpdate,
+  };
+  const isGood = notAfter > atMs && models.certificates.get(sha256)?.status !== 'revoked';
+  return {
+    name: attributeValues(subject, OID.commonName)[0] ?? nameText(subject),
+    isAnchor: purpose === undefined && isGood,
+    certificate,
+    list,
+  };
+}
+
+const pathOf = (url: string): string => new URL(url).pathname;

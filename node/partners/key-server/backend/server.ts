@@ -1,0 +1,28 @@
+/** Serves the questions of `publish` on their socket: checks each request's shape first; nothing of a request is logged. */
+
+import { z } from 'zod';
+import { LANGUAGES } from '#domain/kernel/language.ts';
+import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { validatedCalls } from '#node/platform/ipc/validated-calls.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+
+const domain = z.string().max(253);
+
+const REQUESTS = {
+  ofAddress: z.strictObject({ address: z.string().max(320) }),
+  ofWebKeyName: z.strictObject({ domain, name: z.string().regex(/^[a-z0-9]{32}$/) }),
+  ofKey: z.strictObject({ id: z.string().regex(/^(?:[0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/) }),
+  isPublished: z.strictObject({ domain }),
+  look: z.strictObject({ host: domain, language: z.enum(LANGUAGES) }),
+  authorities: z.strictObject({ known: z.number().nullable() }),
+} satisfies Record<keyof PublicKeysPort, z.ZodType>;
+
+export function serveAnswers(layout: Layout, keys: PublicKeysPort, log: Log): Promise<IpcServer> {
+  return ipcServer(layout.publishSocket, {
+    calls: validatedCalls(REQUESTS, keys),
+    onFault: (error, method) =>
+      log.error({ method, fault: (error as Error).name }, 'fault of a published key'),
+  });
+}

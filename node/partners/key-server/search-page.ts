@@ -1,0 +1,113 @@
+/** The company's page for who wants to write to it: one field for an exact address, the keys of that person, the own authority. */
+
+import { createHash, X509Certificate } from 'node:crypto';
+import type { Language } from '#domain/kernel/language.ts';
+import { LANGUAGES } from '#domain/kernel/language.ts';
+import de from '#locales/de/key-server.json' with { type: 'json' };
+import en from '#locales/en/key-server.json' with { type: 'json' };
+import fr from '#locales/fr/key-server.json' with { type: 'json' };
+import nl from '#locales/nl/key-server.json' with { type: 'json' };
+import type { PublishedAuthority, PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
+import type { Found } from '#node/partners/key-server/lookup/rate-limit.ts';
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { waitText, withPageTexts } from '#node/partners/page-kit/texts.ts';
+
+const keyServerTexts = withPageTexts({ en, de, nl, fr });
+
+export interface SearchState {
+  /** As it was typed; empty = nothing was searched for yet. */
+  readonly typed: string;
+  /** Null: no search, or what was typed is no address. */
+  readonly found: Found<PublishedPerson> | null;
+  readonly authorities: readonly PublishedAuthority[];
+}
+
+export function searchPage(frame: Frame, { typed, found, authorities }: SearchState): string {
+  const t = keyServerTexts(frame.language);
+  const anchors = authorities.filter(({ isAnchor }) => isAnchor);
+  return page(
+    frame,
+    t('title'),
+    html`${typed === '' ? null : troubleOf(frame.language, typed, found)}
+<p>${t('lead')}</p>
+<form method="get" action="./pages/" class="stack">
+<input type="hidden" name="language" value="${frame.language}">
+<label for="address">${t('address')}</label>
+<input id="address" name="address" type="email" value="${typed}" autocomplete="email" autocapitalize="none" spellcheck="false" maxlength="254" required>
+<button type="submit">${t('search')}</button>
+</form>
+${found?.kind === 'found' ? personOf(frame.language, found.value) : null}
+${anchors.length === 0 ? null : html`<section><h2>${t('authorities')}</h2><p>${t('authoritiesText')}</p>${anchors.map((one) => authorityOf(frame.language, one))}</section>`}
+${languageLinks(frame.language, typed)}`,
+  );
+}
+
+function troubleOf(language: Language, typed: string, found: SearchState['found']): Html | null {
+  const t = keyServerTexts(language);
+  if (found === null) return alertBox(t('notAnAddress'));
+  switch (found.kind) {
+    case 'found':
+      return null;
+    case 'nothing':
+      return alertBox(t('none', { address: typed }));
+    case 'unavailable':
+      return alertBox(t('unavailable'));
+    case 'too-many':
+      return alertBox(t('tooMany', { time: waitText(language, found.waitMs) }));
+  }
+}
+
+function personOf(language: Language, { address, certificates, openPgp }: PublishedPerson): Html {
+  const t = keyServerTexts(language);
+  const file = (kind: string): string => `./${kind}?address=${encodeURIComponent(address)}`;
+  const [certificate] = certificates;
+  return html`<section class="found" role="status"><h2>${t('found', { address })}</h2>
+${
+  certificate === undefined
+    ? null
+    : html`<h3>${t('certificate')}</h3><p>${t('certificateText')}</p>
+${factsOf(language, sha256(certificate.der), endOf(certificate.der))}
+<p class="files"><a class="file" href="${file('certificate.cer')}" download>${t('certificateFile')}</a> <a href="${file('certificates.p7b')}" download>${t('chainFile')}</a></p>`
+}${
+  openPgp === null
+    ? null
+    : html`<h3>${t('openPgp')}</h3><p>${t('openPgpText')}</p>
+${factsOf(language, openPgp.fingerprints[0] ?? '', openPgp.expiresAtMs)}
+<p class="files"><a class="file" href="${file('key.asc')}" download>${t('keyFile')}</a></p>`
+}</section>`;
+}
+
+function factsOf(language: Language, fingerprint: string, endMs: number | null): Html {
+  const t = keyServerTexts(language);
+  const day =
+    endMs === null
+      ? null
+      : new Intl.DateTimeFormat(language, { dateStyle: 'long', timeZone: 'UTC' }).format(endMs);
+  return html`<dl class="about"><dt>${t('fingerprint')}</dt><dd><code>${grouped(fingerprint)}</code></dd>${
+    day === null ? null : html`<dt>${t('until')}</dt><dd>${day}</dd>`
+  }</dl>`;
+}
+
+/** SHA-1 too: Windows shows nothing else of a certificate. */
+function authorityOf(language: Language, { name, certificate }: PublishedAuthority): Html {
+  const t = keyServerTexts(language);
+  const sha1 = createHash('sha1').update(certificate.bytes).digest('hex');
+  return html`<h3>${name}</h3>
+<dl class="about"><dt>SHA-256</dt><dd><code>${grouped(sha256(certificate.bytes))}</code></dd><dt>SHA-1</dt><dd><code>${grouped(sha1)}</code></dd></dl>
+<p class="files"><a class="file" href=".${certificate.paths[0] ?? ''}" download>${t('authorityFile')}</a></p>`;
+}
+
+function languageLinks(current: Language, typed: string): Html {
+  const address = typed === '' ? '' : `&address=${encodeURIComponent(typed)}`;
+  const links = LANGUAGES.filter((one) => one !== current).map(
+    (one) =>
+      html`<a href="./?language=${one}${address}" lang="${one}" hreflang="${one}">${keyServerTexts(one)('common.languageName')}</a> `,
+  );
+  return html`<nav class="ways" aria-label="${keyServerTexts(current)('common.chooseLanguage')}">${links}</nav>`;
+}
+
+const sha256 = (der: Uint8Array): string => createHash('sha256').update(der).digest('hex');
+const endOf = (der: Uint8Array): number => new X509Certificate(der).validToDate.getTime();
+/** In fours, for reading aloud. */
+const grouped = (hex: string): string => (hex.toUpperCase().match(/.{1,4}/g) ?? []).join(' ');

@@ -1,0 +1,62 @@
+/**
+ * Web Key Directory (draft-koch-openpgp-webkey-service §3.1): the OpenPGP key of an address, below `.well-known` of its mail
+ * domain. By the advanced method the host is `openpgpkey.<domain>` and the domain stands in the path, by the direct one the
+ * domain is the host.
+ */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
+import type { PublishedPerson } from './lookup/port.ts';
+import type { KeySource } from './lookup/rate-limit.ts';
+import { allowPages, KEY_AGE_MAX_S, sendMissing, sendNothing, sendText } from './responses.ts';
+
+const ROOT = '/.well-known/openpgpkey';
+const NAME = /^[a-z0-9]{32}$/;
+const LOCAL_CHARS_MAX = 254;
+
+interface Names {
+  readonly Params: { readonly domain?: string; readonly name: string };
+  readonly Querystring: { readonly l?: unknown };
+}
+
+export function serveWebKeys(app: FastifyInstance, { keys, lookUp }: KeySource): void {
+  const domainOf = ({ params, hostname }: FastifyRequest): string =>
+    (params as Names['Params']).domain ?? hostname.replace(/:\d+$/, '');
+
+  async function person(request: FastifyRequest<Names>): Promise<PublishedPerson | null> {
+    const domain = domainOf(request);
+    const { name } = request.params;
+    const { l: local } = request.query;
+    if (local === undefined) return keys.ofWebKeyName({ domain, name });
+    // The local part as it was written; the name in the path must be its.
+    if (typeof local !== 'string' || local.length > LOCAL_CHARS_MAX || wkdName(local) !== name) return null;
+    return keys.ofAddress({ address: `${local}@${domain}` });
+  }
+
+  const serveKey = async (request: FastifyRequest<Names>, reply: FastifyReply): Promise<FastifyReply> => {
+    if (!NAME.test(request.params.name)) return sendNothing(reply);
+    const found = await lookUp(
+      request.ip,
+      () => person(request),
+      ({ openPgp }) => openPgp,
+    );
+    allowPages(reply);
+    if (found.kind !== 'found') return sendMissing(reply, found);
+    return reply
+      .header('cache-control', `public, max-age=${KEY_AGE_MAX_S}`)
+      .type('application/octet-stream')
+      .send(Buffer.from(found.value.publicKey));
+  };
+
+  /** Clients take its presence for the word that there is a directory (§4.5). It needs no lines. */
+  const servePolicy = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
+    const domain = domainOf(request);
+    const found = await lookUp(request.ip, async () => (await keys.isPublished({ domain })) || null);
+    allowPages(reply);
+    return found.kind === 'found' ? sendText(reply, 200, '') : sendMissing(reply, found);
+  };
+
+  for (const place of [ROOT, `${ROOT}/:domain`]) {
+    app.get(`${place}/hu/:name`, serveKey);
+    app.get(`${place}/policy`, servePolicy);
+  }
+}

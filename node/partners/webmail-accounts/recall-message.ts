@@ -1,0 +1,81 @@
+/**
+ * Takes back a letter that lies unread in a partner's mailbox. The webmail servers are told as by any mail of the queue; when all
+ * have answered, its sender is told what became of it (node/mail/protect/webmail/notify-sender.ts).
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { type FoundLetter, letterDecider, letterStream } from '#domain/partners/webmail/message-status.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { mailboxRecord, partnerLanguageOf, queueForMailbox } from './mailbox-record.ts';
+
+export interface RecallPorts {
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+  readonly models: Pick<ReadModels, 'webmail' | 'people'>;
+  readonly layout: Layout;
+  readonly node: string;
+}
+
+interface RecalledItem {
+  /** Its name at the webmail servers. */
+  readonly item: string;
+  readonly recipient: string;
+  /** Who is told what became of it. */
+  readonly sender: string;
+  readonly by: 'operator' | 'sender';
+}
+
+export interface RecalledLetter extends Omit<RecalledItem, 'item'> {
+  /** Its copy in the queue, as the trace names it. */
+  readonly queueId: string;
+}
+
+/** `asked`: the servers have not all answered. `none`: this mail lies in no mailbox. Else how it ended before. */
+export type RecallAnswer = 'asked' | 'none' | FoundLetter;
+
+/** Rejects as the log does. The same letter again asks the servers again, and records nothing. */
+export async function recallLetter(
+  ports: RecallPorts,
+  { queueId, ...letter }: RecalledLetter,
+  meta: CommandMeta,
+): Promise<RecallAnswer> {
+  const item = letterOfCopy(queueId);
+  return item === null ? 'none' : recallItem(ports, { ...letter, item }, meta);
+}
+
+export async function recallItem(
+  { ledger, models, layout, node }: RecallPorts,
+  { item, recipient, sender, by }: RecalledItem,
+  meta: CommandMeta,
+): Promise<RecallAnswer> {
+  const account = models.webmail.account(recipient);
+  const servers = models.webmail.servers().map(({ name }) => name);
+  if (account.status !== 'open' || servers.length === 0) return 'none';
+  const facts = { recipient: addressKey(recipient), sender, servers, by };
+  const command = { type: 'TakeLetterBack', ...facts, at: meta.atMs } as const;
+  const done = await execute(ledger, letterDecider, letterStream(item), command, meta);
+  const recall = done.kind === 'done' ? done.state.recall : null;
+  if (!recall) return 'none';
+  if (recall.end !== null) return recall.end;
+  const language = partnerLanguageOf(models, account, sender);
+  await queueForMailbox(
+    layout,
+    account,
+    (server) => ({
+      v: 1,
+      record: mailboxRecord(account, language),
+      item: null,
+      recall: { name: item, server },
+    }),
+    { servers: recall.servers, node, nowMs: meta.atMs },
+  );
+  return 'asked';
+}
+
+/** What the webmail servers call the letter of this copy; null: it is no copy of a mail. */
+function letterOfCopy(queueId: string): string | null {
+  const [, letter] = /^(.+\.\d+)\.[0-9a-f]{12}(?:\.[^.]+)?$/.exec(queueId) ?? [];
+  return letter === undefined ? null : `m.${letter}`;
+}

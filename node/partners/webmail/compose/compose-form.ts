@@ -1,0 +1,77 @@
+/** What a partner writes, as the form and a draft of it have it. Drafts are a storage format: a field is only ever added. */
+import { z } from 'zod';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { answerSubject, forwardSubject } from '#domain/mail/answer-subject.ts';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import { answeredIn, othersIn } from './contacts.ts';
+
+const PEOPLE_MAX = 150;
+const SUBJECT_CHARS_MAX = 500;
+/** The same as a letter of the mailbox. */
+const LETTER = /^[ms]\.[A-Za-z0-9._-]{1,200}$/;
+
+/** `all`: an answer to everybody of the organisation. */
+const KINDS = ['new', 'answer', 'all', 'forward'] as const;
+export type WritingKind = (typeof KINDS)[number];
+
+const addresses = z.array(z.string().max(320)).max(PEOPLE_MAX);
+const formSchema = z.object({
+  kind: z.enum(KINDS),
+  /** Name of the letter that is answered or passed on; empty: none. */
+  about: z.union([z.literal(''), z.string().regex(LETTER)]),
+  to: addresses,
+  cc: addresses,
+  subject: z.string().transform((text) => text.slice(0, SUBJECT_CHARS_MAX)),
+  message: z.string(),
+});
+
+export type WrittenForm = z.infer<typeof formSchema>;
+
+export const EMPTY_FORM: WrittenForm = { kind: 'new', about: '', to: [], cc: [], subject: '', message: '' };
+
+/** Null: no browser sends it. */
+export function readForm(fields: URLSearchParams): WrittenForm | null {
+  const text = (name: string): string => fields.get(name) ?? '';
+  const read = formSchema.safeParse({
+    kind: text('kind') || 'new',
+    about: text('about'),
+    to: fields.getAll('to'),
+    // Who is among the first is not told twice.
+    cc: fields.getAll('cc').filter((address) => !fields.getAll('to').includes(address)),
+    subject: text('subject'),
+    message: text('message'),
+  });
+  return read.success ? read.data : null;
+}
+
+export const draftOctets = (form: WrittenForm): Buffer => Buffer.from(JSON.stringify({ v: 1, ...form }));
+
+export function readDraft(octets: Uint8Array): WrittenForm {
+  return formSchema.parse(JSON.parse(Buffer.from(octets).toString('utf8')));
+}
+
+/** What stands in the form before anything is written. */
+export function beginForm(
+  kind: Exclude<WritingKind, 'new'>,
+  about: string,
+  header: LetterHeader,
+  own: { readonly address: string; readonly domains: readonly string[] },
+  replyTo: readonly string[] = [],
+): WrittenForm {
+  const subject = kind === 'forward' ? forwardSubject(header.subject) : answerSubject(header.subject);
+  const to = kind === 'forward' ? [] : [...answeredIn(header, replyTo, own.domains)];
+  const isFirst = (one: string): boolean => to.some((first) => addressKey(first) === addressKey(one));
+  const cc = kind === 'all' ? othersIn(header, own).filter((one) => !isFirst(one)) : [];
+  return { kind, about, to, cc, subject, message: '' };
+}
+
+/** In front of the writer's own copy. */
+export function sentHeader(
+  { to, cc, subject }: WrittenForm,
+  writer: string,
+  sizeBytes: number,
+  files: number,
+): LetterHeader {
+  const people = { from: writer, to: to.join(', '), cc: cc.join(', '), writer };
+  return { v: 1, ...people, subject, atMs: Date.now(), sizeBytes, files, messageId: '' };
+}

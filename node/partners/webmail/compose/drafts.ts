@@ -1,0 +1,111 @@
+/** Drafts of a mailbox: sealed to its key, each change another version, so that what two devices write is told apart. */
+import type { KeyObject } from 'node:crypto';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import { openOwnFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';
+import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
+import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
+import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { draftOctets, readDraft, type WrittenForm } from './compose-form.ts';
+import type { WrittenFiles } from './sealed-uploads.ts';
+
+export interface DraftPlace {
+  /** `d.…`; empty: it has never been kept. */
+  readonly name: string;
+  readonly version: number;
+}
+
+export const NO_DRAFT: DraftPlace = { name: '', version: 0 };
+
+export interface Drafts {
+  /** Newest first. */
+  list(): Promise<
+    readonly { readonly place: DraftPlace; readonly atMs: number; readonly form: WrittenForm }[]
+  >;
+  /** Null: it was sent or removed. */
+  read(name: string): Promise<{ readonly place: DraftPlace; readonly form: WrittenForm } | null>;
+  /**
+   * `isApart`: the draft was changed, sent or removed elsewhere since `place` was read; this text is kept as another one.
+   * Rejects with SpoolError when the disk is full.
+   */
+  keep(
+    place: DraftPlace,
+    form: WrittenForm,
+  ): Promise<{ readonly place: DraftPlace; readonly isApart: boolean }>;
+  remove(name: string): Promise<void>;
+}
+
+/** The last part of a spool id: sorted by time. */
+export const newUploadId = (): string => newSpoolId('webmail', 1, Date.now()).split('.')[2] ?? '';
+
+export function draftsOf(
+  folder: string,
+  privateKey: KeyObject,
+  files: () => Promise<WrittenFiles>,
+  parent: ParentCalls,
+): Drafts {
+  const rows = async (): Promise<ItemRow[]> =>
+    (await parent.call<readonly ItemRow[]>('items', {})).filter(({ name }) => name.startsWith('d.'));
+
+  async function open(row: ItemRow): Promise<WrittenForm> {
+    const file = await openOwnFile(folder, privateKey, row);
+    try {
+      return readDraft(file.octets.slice(0, file.octets.sizeBytes));
+    } finally {
+      file.close();
+    }
+  }
+
+  async function keepAs({ name, version }: DraftPlace, form: WrittenForm): Promise<DraftPlace | null> {
+    const upload = newUploadId();
+    const content = draftOctets(form);
+    await (await files()).draft(upload, headerOf(form, content.length), content);
+    const kept = await parent.call<number | null>('keepDraft', { name, base: version, upload });
+    return kept === null ? null : { name, version: kept };
+  }
+
+  return {
+    async list() {
+      const listed = [];
+      for (const row of await rows()) {
+        const { name, version, atMs } = row;
+        const form = await open(row).catch((error: Error & { code?: string }) => {
+          // One that is damaged, or was sent meanwhile, does not hide the others.
+          if (error instanceof SealedFileError || error.code === 'ENOENT') return null;
+          throw error;
+        });
+        if (form) listed.push({ place: { name, version }, atMs, form });
+      }
+      return listed.sort((a, b) => b.atMs - a.atMs);
+    },
+    async read(name) {
+      const row = (await rows()).find((one) => one.name === name);
+      return row ? { place: { name, version: row.version }, form: await open(row) } : null;
+    },
+    async keep(place, form) {
+      const fresh = { name: `d.${newUploadId()}`, version: 0 };
+      const kept = await keepAs(place.name === '' ? fresh : place, form);
+      if (kept) return { place: kept, isApart: false };
+      const apart = await keepAs(fresh, form);
+      if (!apart) throw new Error('a new draft that is there already');
+      return { place: apart, isApart: true };
+    },
+    async remove(name) {
+      if (name.startsWith('d.')) await parent.call('mark', { name, what: 'gone' });
+    },
+  };
+}
+
+function headerOf({ to, cc, subject }: WrittenForm, sizeBytes: number): LetterHeader {
+  const people = { from: '', to: to.join(', '), cc: cc.join(', '), writer: '' };
+  return { v: 1, ...people, subject, atMs: Date.now(), sizeBytes, files: 0, messageId: '' };
+}
+
+/** As the form has it. */
+export function placeIn(fields: URLSearchParams): DraftPlace {
+  const name = fields.get('draft') ?? '';
+  const version = Number(fields.get('version') ?? 0);
+  return /^d\.[0-9A-HJKMNP-TV-Z]{26}$/.test(name) && Number.isSafeInteger(version) && version > 0
+    ? { name, version }
+    : NO_DRAFT;
+}

@@ -1,0 +1,130 @@
+/** The letter that is answered or passed on: its text as it is quoted, its files when it is passed on. */
+
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { textLines } from '#domain/kernel/text/text-lines.ts';
+import { textOf } from '#domain/partners/pdf/mail-content.ts';
+import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import { endingOf } from '#node/formats/pdf/attach.ts';
+import type { EnclosedFile } from '#node/partners/page-kit/message-upload.ts';
+import { dateTimeText } from '#node/partners/page-kit/texts.ts';
+import { letterFiles, type ReadLetter, readLetter } from '#node/partners/webmail/mailbox/message-parts.ts';
+import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
+import type { WritingKind } from './compose-form.ts';
+import { type HtmlText, htmlText } from './html-to-text.ts';
+
+/** The text of a letter below the answer to it, or in a mail that passes it on; as mail programs write it. Pure. */
+interface QuotedLetter {
+  readonly from: string;
+  readonly to: string;
+  readonly subject: string;
+  readonly date: string;
+  readonly text: string;
+}
+
+/** Longer ones are cut: whoever is answered has the letter. */
+const QUOTE_CHARS_MAX = 100_000;
+
+export function quotedText(language: Language, isForward: boolean, letter: QuotedLetter): string {
+  const t = webmailTexts(language);
+  const { from, date } = letter;
+  const isCut = letter.text.length > QUOTE_CHARS_MAX;
+  const text = `${letter.text.slice(0, QUOTE_CHARS_MAX).replace(/\r\n?/g, '\n').trimEnd()}${isCut ? '\n[…]' : ''}`;
+  if (isForward) {
+    const fields = ['from', 'to', 'date', 'subject'] as const;
+    const head = fields.map((field) => `${t(`quote.${field}`)}: ${letter[field]}`).join('\n');
+    return `\n\n---------- ${t('quote.forwarded')} ----------\n${head}\n\n${text}\n`;
+  }
+  const lines = text.split('\n').map((line) => (line.startsWith('>') ? `>${line}` : `> ${line}`.trimEnd()));
+  return `\n\n${t('quote.wrote', { date, from })}\n${lines.join('\n')}\n`;
+}
+
+export interface AboutLetter {
+  readonly header: LetterHeader;
+  /** Where its writer wants answers; empty: where it came from. */
+  readonly replyTo: readonly string[];
+  readonly references: string;
+  /** What goes below the partner's own text. */
+  readonly quoted: string;
+  readonly enclosed: readonly EnclosedFile[];
+  close(): void;
+}
+
+/** To be closed by the caller; null: it is not there any more. */
+export async function aboutLetter(
+  mailbox: OpenMailbox,
+  name: string,
+  kind: WritingKind,
+  language: Language,
+): Promise<AboutLetter | null> {
+  const letter = await mailbox.letter(name);
+  if (!letter) return null;
+  try {
+    const { header, close } = letter;
+    const read = readLetter(letter.octets);
+    const isForward = kind === 'forward';
+    const date = dateTimeText(language, header.atMs);
+    const texts = read?.content.texts.map((part) => readableText(read.octets, part)) ?? [];
+    const text = texts.map((one) => (one.isCut ? `${one.text}\n[…]` : one.text)).join('\n\n');
+    const replyTo = parseAddressList(read ? (firstValue(read.entity.header, 'reply-to') ?? '') : '');
+    const references = read ? fieldsNamed(read.entity.header, 'references') : [];
+    return {
+      header,
+      replyTo: replyTo.ok ? replyTo.mailboxes.map(({ address }) => address.text) : [],
+      references: references.map(({ value }) => cleanLine(value)).join(' '),
+      quoted: quotedText(language, isForward, { ...header, date, text }),
+      enclosed: isForward ? filesOf(read, letter.octets, texts, text.length > QUOTE_CHARS_MAX, language) : [],
+      close,
+    };
+  } catch (error) {
+    letter.close();
+    throw error;
+  }
+}
+
+/** The text that the page shows, without markup. */
+function readableText(octets: Octets, part: MimeEntity): HtmlText {
+  const { text, isCut } = textOf(octets, part);
+  const { value: type, parameters } = part.contentType;
+  if (type === 'text/html') {
+    const made = htmlText(text);
+    return { ...made, isCut: isCut || made.isCut };
+  }
+  if (parameters.get('format')?.toLowerCase() !== 'flowed') return { text, isCut, images: [] };
+  const lines = textLines(text, true, parameters.get('delsp')?.toLowerCase() === 'yes');
+  const joined = lines.map((line) =>
+    line.depth === 0 ? line.text : `${'>'.repeat(line.depth)} ${line.text}`,
+  );
+  return { text: joined.join('\n'), isCut, images: [] };
+}
+
+/** The attachments, the inline images, and the texts if the quote is not complete. What cannot be read goes along as it is. */
+function filesOf(
+  read: ReadLetter | null,
+  octets: Octets,
+  texts: readonly HtmlText[],
+  isQuoteCut: boolean,
+  language: Language,
+): EnclosedFile[] {
+  if (!read) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
+  const cutTexts = read.content.texts.filter((_, i) => isQuoteCut || texts[i]?.isCut);
+  const files = letterFiles(read, { cutTexts }, language).map(({ name, type, content }) => ({
+    name,
+    type,
+    pieces: { [Symbol.iterator]: () => content()[Symbol.iterator]() },
+  }));
+  const images = texts
+    .flatMap((text) => text.images)
+    .map(({ type, base64 }, i) => ({
+      name: `${PDF_LABELS[language].picture} ${i + 1}${endingOf(type)}`,
+      type,
+      pieces: [Buffer.from(base64, 'base64')],
+    }));
+  return [...files, ...images];
+}

@@ -1,0 +1,82 @@
+/**
+ * What the partner writes, sealed in the process of the session while it comes in: to the gateways' key, and to that of the mailbox.
+ * Only sealed octets reach the disk.
+ */
+
+import { mkdirSync } from 'node:fs';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { WrittenHeader } from '#domain/partners/webmail/submission.ts';
+import type { AnswerFile } from '#node/partners/page-kit/message-upload.ts';
+import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
+import { type SealedTo, sealedFolder } from './compose-calls.ts';
+
+export interface WrittenFiles {
+  /** The headers are asked for at the end. */
+  mail(
+    upload: string,
+    post: () => WrittenHeader,
+    own: (sizeBytes: number, files: number) => LetterHeader,
+  ): AnswerFile;
+  /** Durable when it resolves, as a draft; both reject with SpoolError. */
+  key(upload: string, header: WrittenHeader, content: Uint8Array): Promise<void>;
+  draft(upload: string, header: LetterHeader, content: Uint8Array): Promise<void>;
+}
+
+interface Keys {
+  /** Raw X25519. */
+  readonly gateways: Uint8Array;
+  readonly mailbox: Uint8Array;
+}
+
+export async function writtenFiles(
+  folder: string,
+  keys: Keys,
+  onBroken: (error: Error) => void,
+): Promise<WrittenFiles> {
+  const spoolOf = (to: SealedTo, key: Uint8Array): Promise<SpoolWriter> => {
+    const [incoming, ready, spare] = ['incoming', 'ready', 'spare'].map((part) =>
+      sealedFolder(folder, to, part),
+    ) as [string, string, string];
+    for (const path of [incoming, ready, spare]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
+    return SpoolWriter.open({ incoming, ready, spare, publicKey: () => key, freeBytesMin: 0, onBroken });
+  };
+  const [posts, own] = [await spoolOf('post', keys.gateways), await spoolOf('own', keys.mailbox)];
+  return {
+    mail(upload, postHeader, ownHeader) {
+      const both = [spoolFile(posts, upload, postHeader), spoolFile(own, upload, ownHeader)] as const;
+      return {
+        get sizeBytes() {
+          return both[0].sizeBytes;
+        },
+        push(bytes) {
+          const waits = both.map((file) => file.push(bytes)).filter((wait) => wait !== undefined);
+          return waits.length === 0 ? undefined : Promise.all(waits);
+        },
+        async commit(files) {
+          const ends = await Promise.allSettled(both.map((file) => file.commit(files)));
+          for (const end of ends) if (end.status === 'rejected') throw end.reason;
+        },
+        abort() {
+          for (const file of both) file.abort();
+        },
+      };
+    },
+    key: (upload, header, content) =>
+      whole(
+        spoolFile(posts, upload, () => header),
+        content,
+      ),
+    draft: (upload, header, content) =>
+      whole(
+        spoolFile(own, upload, () => header),
+        content,
+      ),
+  };
+}
+
+async function whole(file: AnswerFile, content: Uint8Array): Promise<void> {
+  await file.push(content);
+  await file.commit(0);
+}

@@ -1,0 +1,249 @@
+/**
+ * Webmail over HTTP: the page to sign in, and a way to the sessions. What is served behind a sign-in comes from the process of that
+ * session, and goes through here as it is.
+ */
+import { randomBytes } from 'node:crypto';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { isLanguage } from '#domain/kernel/language.ts';
+import {
+  BROWSER_CONNECTIONS,
+  createPublicApp,
+  serveAssets,
+  serveStatic,
+  UPLOAD_TIMEOUT_MS,
+} from '#node/partners/page-kit/app.ts';
+import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
+import {
+  acceptForms,
+  pathOf,
+  rejectCrossSitePosts,
+  rootOf,
+  sendError,
+  sendPage,
+} from '#node/partners/page-kit/http.ts';
+import { readFields } from '#node/partners/page-kit/upload.ts';
+import { textBackPage } from '#node/partners/webmail/pages/compose-pages.ts';
+import {
+  goingOnPage,
+  pdfSignInPage,
+  type SignInTrouble,
+  signInPage,
+  welcomePage,
+} from '#node/partners/webmail/pages/sign-in-pages.ts';
+import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
+import { INVITATION_ROUTE, readInvitation } from '#node/partners/webmail/protocol/invitation-link.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
+import type { BegunSession, DoorCalls, DoorStart } from './front-end-calls.ts';
+import { openSession, passOn } from './session-proxy.ts';
+import { canonicalAddress, hiddenNetwork, mailboxOf, visitors } from './visitor.ts';
+
+/** At the same time; nobody has signed in, and each may hold some MB. */
+const READ_MAX = 10;
+let reading = 0;
+
+/** A script keeps what it sends, and wants the answer at once. */
+function isWritten({ method, url, headers }: FastifyRequest): boolean {
+  const isPage = headers.accept?.includes('text/html') === true;
+  const isForm = headers['content-type']?.startsWith('multipart/form-data') === true;
+  return (
+    method === 'POST' && isPage && isForm && /^\/(?:write|draft)(?:\?|$)/.test(url) && reading < READ_MAX
+  );
+}
+
+async function giveBack(request: FastifyRequest, reply: FastifyReply, frame: Frame): Promise<FastifyReply> {
+  reading += 1;
+  try {
+    const fields = await readFields(request.raw, request.headers);
+    return sendPage(reply, 401, textBackPage(frame, fields));
+  } finally {
+    reading -= 1;
+  }
+}
+
+const FORM_BYTES_MAX = 64 * 1024;
+const PASSWORD_CHARS_MAX = 1000;
+const ASSET_MAX_AGE_SECONDS = 3600;
+/** Asks for the password of a PDF. */
+const OF_PDF = /^pdf\/[0-9a-f]{32}\/[A-Za-z0-9._-]{1,250}$/;
+/** Places of this server, never another host. */
+const NEXT = /^(?:inbox|sent|letters\/[A-Za-z0-9._-]{1,250})$/;
+const ACCOUNT = /^(?:password|account(?:\/[a-z-]{1,20})?|second)$/;
+
+/** Where a session leads to when it ends itself. */
+const ENDS = [
+  ['/signed-out', 'signedOut'],
+  ['/too-many-codes', 'tooManyCodes'],
+] as const;
+
+type Shared = Awaited<ReturnType<DoorCalls['shared']>>;
+type Begun = Awaited<ReturnType<DoorCalls['begin']>>;
+
+export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log): Promise<void> {
+  const { certificate } = start;
+  const isTls = certificate !== null || start.behindTls;
+  const app = createPublicApp({
+    certificate,
+    isTls,
+    proxy: start,
+    connections: BROWSER_CONNECTIONS,
+    limits: { bodyLimit: FORM_BYTES_MAX, requestTimeout: UPLOAD_TIMEOUT_MS },
+  });
+  const { browserOf, mailboxOfPdf, setBrowser, forget, languageOf, setLanguage } = visitors(isTls);
+  const sessionOf = async (request: FastifyRequest): Promise<BegunSession | null> => {
+    const browser = browserOf(request);
+    return browser === '' ? null : parent.call<BegunSession | null>('session', { browser });
+  };
+
+  rejectCrossSitePosts(app);
+  app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
+    const status = error.statusCode ?? 500;
+    // Its text may quote what somebody has typed.
+    if (status >= 500) log.error({ fault: error.name, route: request.routeOptions.url }, 'request failed');
+    return sendError(reply, status);
+  });
+  serveAssets(app);
+  for (const name of ['mailbox.css', 'mailbox.js', 'passkey.js'])
+    serveStatic(app, new URL(`../assets/${name}`, import.meta.url), ASSET_MAX_AGE_SECONDS);
+
+  async function frameOf(request: FastifyRequest, here: string | null): Promise<Frame> {
+    const language = languageOf(request);
+    const shared = await parent.call<Shared>('shared', {});
+    const root = rootOf(request);
+    return { language, look: shared?.looks[language] ?? PLAIN_LOOK, root, here };
+  }
+
+  async function signInAgain(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    form: { address: string; next: string },
+    status: number,
+    trouble: SignInTrouble | null,
+  ): Promise<FastifyReply> {
+    const isOfPdf = MAILBOX_NAME.test(form.address);
+    const here = isOfPdf ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
+    const frame = await frameOf(request, here);
+    return sendPage(reply, status, (isOfPdf ? pdfSignInPage : signInPage)(frame, form, trouble));
+  }
+
+  async function signIn(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+    const fields = request.body as URLSearchParams;
+    const typed = (fields.get('address') ?? '').trim().slice(0, 320);
+    const address = canonicalAddress(typed);
+    const password = (fields.get('password') ?? '').slice(0, PASSWORD_CHARS_MAX);
+    const wanted = fields.get('next') ?? '';
+    const form = { address: typed, next: NEXT.test(wanted) ? wanted : 'inbox' };
+    const shared = await parent.call<Shared>('shared', {});
+    if (!shared) return signInAgain(request, reply, form, 503, { kind: 'notReady' });
+    const begun = await parent.call<Begun>('begin', {
+      mailbox: mailboxOf(address, shared.nameKey),
+      network: hiddenNetwork(request.ip, shared.nameKey),
+    });
+    if (begun.kind === 'wait') {
+      reply.header('retry-after', Math.ceil(begun.waitMs / 1000));
+      return signInAgain(request, reply, form, 429, { kind: 'locked', waitMs: begun.waitMs });
+    }
+    if (begun.kind !== 'begun') return signInAgain(request, reply, form, 503, begun);
+    const opened = await openSession(begun, {
+      ...{ address, password, next: form.next, language: languageOf(request) },
+      browser: (request.headers['user-agent'] ?? '').slice(0, 500),
+      peer: request.ip,
+    });
+    if (opened === null)
+      return signInAgain(request, reply, form, 403, { kind: fields.has('invited') ? 'linkUsed' : 'wrong' });
+    const browser = setBrowser(
+      reply,
+      randomBytes(32).toString('base64url'),
+      MAILBOX_NAME.test(address) ? address : '',
+    );
+    await parent.call('entered', { id: begun.id, browser, before: browserOf(request) });
+    return reply.redirect(`./${opened.isWhole ? form.next : 'second'}`, 303);
+  }
+
+  /** Somebody without a session. */
+  async function arrive(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+    const place = pathOf(request).slice(1);
+    const next = NEXT.test(place) ? place : 'inbox';
+    if (isFromElsewhere(request))
+      return sendPage(reply, 200, goingOnPage(await frameOf(request, null), next));
+    const isOld = browserOf(request) !== '';
+    return signInAgain(
+      request,
+      reply,
+      { address: mailboxOfPdf(request), next },
+      // Whoever writes sees then what to do; text and files stay in the window (node/partners/page-kit/assets/portal.js).
+      isOld || request.method === 'POST' ? 401 : 200,
+      isOld ? { kind: 'ended' } : null,
+    );
+  }
+
+  app.register(async (forms) => {
+    acceptForms(forms);
+    forms.addHook('preHandler', async (request, reply) => {
+      if (request.method === 'POST' && !(request.body instanceof URLSearchParams))
+        return sendError(reply, 400);
+    });
+    forms.get('/', async (request, reply) =>
+      (await sessionOf(request)) ? reply.redirect('./inbox', 303) : arrive(request, reply),
+    );
+    /** Behind the button of a PDF. */
+    forms.get<{ Params: { mailbox: string; letter: string } }>('/pdf/:mailbox/:letter', (request, reply) => {
+      const { mailbox, letter } = request.params;
+      const next = `letters/${letter}`;
+      const isOne = MAILBOX_NAME.test(mailbox) && NEXT.test(next);
+      return isOne
+        ? signInAgain(request, reply, { address: mailbox, next }, 200, null)
+        : reply.redirect('../../', 303);
+    });
+    /** Of an invitation. Nothing is opened before the button is pressed: programs that look at links press none. */
+    forms.get<{ Params: { token: string } }>(INVITATION_ROUTE, async (request, reply) => {
+      const invited = readInvitation(request.params.token);
+      if (!invited) return reply.redirect('./../', 303);
+      return sendPage(reply, 200, welcomePage(await frameOf(request, null), invited));
+    });
+    for (const [place, kind] of ENDS)
+      forms.get(place, async (request, reply) => {
+        forget(reply);
+        return signInAgain(request, reply, { address: '', next: 'inbox' }, 200, { kind });
+      });
+    forms.post('/sign-in', signIn);
+    forms.post('/language', async (request, reply) => {
+      const fields = request.body as URLSearchParams;
+      const language = fields.get('language');
+      const here = fields.get('here') ?? '';
+      if (!isLanguage(language)) return reply.code(400).send();
+      setLanguage(reply, language);
+      const session = await sessionOf(request);
+      if (session) await parent.call('language', { id: session.id, language });
+      return reply.redirect(`./${[NEXT, ACCOUNT, OF_PDF].some((form) => form.test(here)) ? here : ''}`, 303);
+    });
+  });
+
+  app.register(async (passed) => {
+    passed.removeAllContentTypeParsers();
+    passed.addContentTypeParser('*', (_request, payload, done) => done(null, payload));
+    passed.route({
+      method: ['GET', 'POST'],
+      url: '/*',
+      async handler(request, reply) {
+        const session = await sessionOf(request);
+        if (!session) {
+          if (browserOf(request) === '' || !isWritten(request)) return arrive(request, reply);
+          return giveBack(request, reply, await frameOf(request, null));
+        }
+        return (await passOn(session, languageOf(request), request, reply)) ? reply : arrive(request, reply);
+      },
+    });
+  });
+
+  await app.listen({ host: start.address, port: start.port });
+}
+
+/**
+ * A link of another site, as that of a mail in a browser: the browser keeps back the cookie of somebody who is signed in (RFC 6265bis
+ * §5.2). A page of ours that goes on to the same place brings it.
+ */
+function isFromElsewhere({ method, headers, url }: FastifyRequest): boolean {
+  const site = headers['sec-fetch-site'];
+  return method === 'GET' && (site === 'cross-site' || site === 'same-site') && !url.includes('?');
+}

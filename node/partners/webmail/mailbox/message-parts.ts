@@ -1,0 +1,163 @@
+/** What a letter shows, in its order: texts, pictures, invitations, and the mails that it forwards, flattened. */
+
+import { lookup } from 'mrmime';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { latin1Text } from '#domain/formats/mime/text.ts';
+import { decodedFront } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
+import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
+import { mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
+import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
+import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import type { AttachedFile } from '#node/formats/pdf/attach.ts';
+import { attachedFiles } from '#node/formats/pdf/attach.ts';
+import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
+import { type CleanHtml, cleanHtml } from './sanitise-html.ts';
+
+/** Attachments first, in their order, then the inline images. */
+export const letterFiles = (
+  { octets, entity, content }: ReadLetter,
+  { cutTexts }: Pick<LetterParts, 'cutTexts'>,
+  language: PdfLanguage,
+): readonly AttachedFile[] =>
+  attachedFiles(
+    { octets, entity, attachOriginal: false },
+    { ...content, pictures: new Map(picturesOf(content).map((picture, i) => [`${i}`, picture])) },
+    { shownPictures: new Set(), cutTexts },
+    PDF_LABELS[language],
+  );
+
+/** With those of the forwarded messages that the page shows. */
+const picturesOf = ({ pictures, shown }: MailContent): MimeEntity[] => [
+  ...pictures.values(),
+  ...shown.flatMap((part) => (part.kind === 'mail' ? picturesOf(part.content) : [])),
+];
+
+type Rows = readonly (readonly [string, string])[];
+
+export type LetterPart =
+  | { readonly kind: 'text'; readonly lines: readonly TextLine[] }
+  | { readonly kind: 'html'; readonly clean: CleanHtml }
+  | { readonly kind: 'picture'; readonly entity: MimeEntity }
+  | { readonly kind: 'invitation'; readonly rows: Rows }
+  | { readonly kind: 'forwarded'; readonly subject: string; readonly rows: Rows };
+
+export interface LetterParts {
+  readonly parts: readonly LetterPart[];
+  readonly cutTexts: readonly MimeEntity[];
+}
+
+export interface ShowingOptions {
+  readonly language: PdfLanguage;
+  readonly showsInternet: boolean;
+}
+
+/** A long thread; a phone has to lay it out. */
+const PLAIN_CHARS_MAX = 300_000;
+/** What every browser shows. Other pictures, such as HEIC, TIFF and EMF, are only listed as attachments. */
+const PICTURE =
+  /^image\/(?:p?jpe?g|(?:a|x-)?png|gif|webp|avif|(?:x-(?:ms-)?)?bmp|svg\+xml|x-icon|vnd\.microsoft\.icon)$/;
+/** The first bytes of HEIC and TIFF, which some programs label as JPEG. */
+const MISLABELLED = /^(?:.{4}ftyphe|II\*\0|MM\0\*)/s;
+/** Written into the page, each time that a text shows them. */
+const PICTURES_OCTETS_MAX = 40_000_000;
+
+/** A text may name the same picture thousands of times. */
+const showable = new WeakMap<MimeEntity, boolean>();
+
+function browsersShow(octets: Octets, entity: MimeEntity): boolean {
+  if (!PICTURE.test(entity.contentType.value)) return false;
+  if (!showable.has(entity)) {
+    const [front = new Uint8Array(0)] = decodedFront(octets, entity);
+    showable.set(entity, !MISLABELLED.test(latin1Text(front.subarray(0, 12))));
+  }
+  return showable.get(entity) === true;
+}
+
+export async function letterParts(
+  { octets, content }: ReadLetter,
+  { language, showsInternet }: ShowingOptions,
+): Promise<LetterParts> {
+  const parts: LetterPart[] = [];
+  const shownPictures = new Set<MimeEntity>();
+  const cutTexts: MimeEntity[] = [];
+  let pictureOctets = 0;
+
+  const pictureIn =
+    (pictures: MailContent['pictures']) =>
+    (source: string): MimeEntity | undefined => {
+      const entity = namedPart(source, pictures);
+      if (!entity || !browsersShow(octets, entity)) return undefined;
+      pictureOctets += entity.end - entity.bodyStart;
+      return pictureOctets <= PICTURES_OCTETS_MAX ? entity : undefined;
+    };
+
+  function addText(entity: MimeEntity, pictures: MailContent['pictures']): void {
+    const { text, isCut } = textOf(octets, entity);
+    const { value, parameters } = entity.contentType;
+    if (value === 'text/html') {
+      const clean = cleanHtml(text, { picture: pictureIn(pictures), showsInternet });
+      for (const picture of clean.pictures) shownPictures.add(picture);
+      if (isCut || clean.isCut) cutTexts.push(entity);
+      parts.push({ kind: 'html', clean });
+      return;
+    }
+    if (isCut || text.length > PLAIN_CHARS_MAX) cutTexts.push(entity);
+    const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
+    const deletesSpace = parameters.get('delsp')?.toLowerCase() === 'yes';
+    parts.push({ kind: 'text', lines: textLines(text.slice(0, PLAIN_CHARS_MAX), isFlowed, deletesSpace) });
+  }
+
+  async function add(mail: MailContent): Promise<void> {
+    for (const part of mail.shown) {
+      if (part.kind === 'mail') {
+        const rows = forwardedRows(part.content, language, PDF_LABELS[language]);
+        parts.push({ kind: 'forwarded', subject: part.content.heading.subject, rows });
+        await add(part.content);
+      } else if (part.kind === 'text') addText(part.entity, mail.pictures);
+      else if (part.kind === 'picture') {
+        if (browsersShow(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
+      } else {
+        // Few letters have one, and what reads it is large.
+        const { invitationRows } = await import('#node/formats/pdf/invitation.ts');
+        const rows = invitationRows(textOf(octets, part.entity).text, language, PDF_LABELS[language]);
+        if (rows.length > 0) parts.push({ kind: 'invitation', rows });
+      }
+    }
+  }
+  await add(content);
+  const isSeenInText = (part: LetterPart): boolean =>
+    part.kind === 'picture' && shownPictures.has(part.entity);
+  return { parts: parts.filter((part) => !isSeenInText(part)), cutTexts };
+}
+
+/** The structure of a letter: what to show of it, and which files it has. */
+export interface ReadLetter {
+  readonly octets: Octets;
+  readonly entity: MimeEntity;
+  readonly content: MailContent;
+}
+
+/** Null: it is beyond all limits, and can only be saved as it is. */
+export function readLetter(octets: Octets): ReadLetter | null {
+  const read = treeOf(octets);
+  if (!read) return null;
+  const mediaTypeOf = (name: string): string => lookup(name) ?? '';
+  // Whoever reads here checks no signature.
+  const unpacked = isUnpackedBefore(read)
+    ? null
+    : unpackMail(octets, read, { newBoundary, mediaTypeOf, insideSignatures: true });
+  const inner = unpacked?.octets ? treeOf(unpacked.octets) : null;
+  return inner && unpacked?.octets
+    ? { octets: unpacked.octets, entity: inner, content: mailContent(inner) }
+    : { octets, entity: read, content: mailContent(read) };
+}
+
+function treeOf(octets: Octets): MimeEntity | null {
+  const parsed = parseMime(octets);
+  return parsed.kind === 'failed' ? null : parsed.mail;
+}

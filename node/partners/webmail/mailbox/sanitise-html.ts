@@ -1,0 +1,236 @@
+/**
+ * HTML of a mail for the frame of a letter: known elements and attributes only, nothing that acts or asks for something, pictures
+ * of the mail in their places, and behind each link where it leads.
+ *
+ * It is one of three fences. The other two are the frame's sandbox and the policy of its own answer (message-document.ts), which let
+ * no script run and nothing be fetched, whatever came through here.
+ */
+import { Parser } from 'htmlparser2';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { pictureSides } from '#node/formats/pdf/html/image-dimensions.ts';
+import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
+import { linkTarget, targetNote } from './link-target.ts';
+
+export interface CleanHtml {
+  /** A part of the mail stands for its picture, in an attribute. */
+  readonly pieces: readonly (string | MimeEntity)[];
+  readonly isCut: boolean;
+  /** There are some on the Internet that are not shown. */
+  readonly holdsBack: boolean;
+  readonly pictures: ReadonlySet<MimeEntity>;
+  /** It was written for a white page, as nearly all are that say any colour. */
+  readonly hasColours: boolean;
+  /** About, on a phone. */
+  readonly heightPx: number;
+}
+
+export interface CleaningPorts {
+  /** A picture of the mail by its address (`cid:`). */
+  picture(source: string): MimeEntity | undefined;
+  readonly showsInternet: boolean;
+}
+
+/** As for a PDF (node/formats/pdf/html/html-tree.ts): a newsletter has some thousands, three hundred pages of text. */
+const ELEMENTS_MAX = 40_000;
+const TEXT_CHARS_MAX = 600_000;
+const PIECE_CHARS = 65_536;
+const DEPTH_MAX = 250; // Browsers give up at 512.
+const WORDS_CHARS_MAX = 2_000;
+
+const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
+const KEPT = words(
+  'a abbr address article aside b bdi bdo big blockquote body br caption center cite code col colgroup dd del details dfn div dl dt ' +
+    'em figcaption figure font footer h1 h2 h3 h4 h5 h6 header hr i img ins kbd li main mark nav ol p pre q s samp section small span ' +
+    'strike strong style sub summary sup table tbody td tfoot th thead time tr tt u ul var wbr',
+);
+/** Left out with what is in them; of all others that are not kept the words stay. */
+const DROPPED = words(
+  'script title iframe frame frameset object embed applet template audio video canvas noembed noframes textarea select datalist svg math',
+);
+const VOID = words('br col hr img wbr');
+const ATTRIBUTES = words(
+  'align alt bgcolor border cellpadding cellspacing class color cols colspan dir face headers height hspace id lang noshade nowrap open ' +
+    'reversed rowspan rules scope size span start style summary title type valign value vspace width',
+);
+const COLOURED = /(?:^|[\s;{"'])(?:background(?:-color|-image)?|color)\s*:/i;
+const CSS_FROM_INTERNET = /url\(\s*["']?\s*(?:https?:)?\/\//i;
+/** Pixels that count readers. */
+const isPixel = ({ width = '', height = '' }: Attributes): boolean =>
+  /^[012](?:px)?$/.test(width.trim()) || /^[012](?:px)?$/.test(height.trim());
+
+type Attributes = Readonly<Record<string, string>>;
+
+export function cleanHtml(html: string, ports: CleaningPorts): CleanHtml {
+  const cleaner = new Cleaner(ports);
+  const parser = new Parser(
+    {
+      onopentag: (tag, attributes) => cleaner.open(tag, attributes),
+      ontext: (text) => cleaner.text(text),
+      onclosetag: (tag) => cleaner.close(tag),
+    },
+    { decodeEntities: true },
+  );
+  for (let at = 0; at < html.length && !cleaner.isCut; at += PIECE_CHARS)
+    parser.write(html.slice(at, at + PIECE_CHARS));
+  if (!cleaner.isCut) parser.end();
+  return cleaner;
+}
+
+class Cleaner implements CleanHtml {
+  readonly pieces: (string | MimeEntity)[] = [];
+  readonly pictures = new Set<MimeEntity>();
+  isCut = false;
+  holdsBack = false;
+  hasColours = false;
+  heightPx = 0;
+  readonly #ports: CleaningPorts;
+  /** What is open: whether its tag was written, and its font of symbols. */
+  readonly #open: { readonly isWritten: boolean; readonly font: ReturnType<typeof symbolFontOf> }[] = [];
+  #dropped = 0;
+  #inStyle = false;
+  #elements = 0;
+  #chars = 0;
+  #link: { readonly target: string; words: string } | null = null;
+
+  constructor(ports: CleaningPorts) {
+    this.#ports = ports;
+  }
+
+  open(tag: string, attributes: Attributes): void {
+    if (DROPPED.has(tag)) this.#dropped += 1;
+    const isWritten =
+      !this.isCut && this.#dropped === 0 && !this.#inStyle && KEPT.has(tag) && this.#open.length < DEPTH_MAX;
+    this.#open.push({ isWritten, font: this.#fontOf(attributes) });
+    if (!isWritten) return;
+    this.#elements += 1;
+    this.isCut = this.#elements > ELEMENTS_MAX;
+    if (this.isCut) return;
+    if (tag === 'style') this.#inStyle = true;
+    if (tag === 'img') this.#picture(attributes);
+    else {
+      this.pieces.push(`<${tag}${tag === 'a' ? this.#linkTo(attributes.href) : ''}`);
+      const { name } = attributes;
+      // Where a link within the mail leads.
+      this.#attributes(tag === 'a' && name !== undefined ? { id: name, ...attributes } : attributes);
+      this.pieces.push('>');
+    }
+    if (/^(?:p|div|tr|li|h\d|br)$/.test(tag)) this.heightPx += 14;
+  }
+
+  text(text: string): void {
+    if (this.isCut || this.#dropped > 0) return;
+    const kept = text.slice(0, TEXT_CHARS_MAX - this.#chars).toWellFormed();
+    this.#chars += text.length;
+    this.isCut = this.#chars > TEXT_CHARS_MAX;
+    if (this.#inStyle) {
+      this.#look(kept);
+      // Old comments around the rules; any other `<` would end the style, or begin something else.
+      this.pieces.push(kept.replace(/<!--|-->/g, ' ').replaceAll('<', ' '));
+      return;
+    }
+    if (this.#link && this.#link.words.length < WORDS_CHARS_MAX) this.#link.words += kept;
+    this.heightPx += (kept.trim().length / 40) * 24;
+    this.pieces.push(escaped(withoutSymbolFont(kept, this.#open.at(-1)?.font ?? null)));
+  }
+
+  close(tag: string): void {
+    const isWritten = this.#open.pop()?.isWritten ?? false;
+    if (DROPPED.has(tag)) this.#dropped = Math.max(0, this.#dropped - 1);
+    if (tag === 'style') this.#inStyle = false;
+    if (!isWritten || VOID.has(tag)) return;
+    this.pieces.push(`</${tag}>`);
+    if (tag !== 'a' || !this.#link) return;
+    const { target, words } = this.#link;
+    this.#link = null;
+    const note = targetNote(target, words);
+    // As an attribute with weight it wins over every sheet of the mail.
+    if (note !== null) this.pieces.push(`<span style="${NOTE_STYLE}"> (<bdi>${escaped(note)}</bdi>)</span>`);
+  }
+
+  #linkTo(href: string | undefined): string {
+    const target = href === undefined ? null : linkTarget(href);
+    if (target === null) return '';
+    if (target.startsWith('#')) return ` href="${escaped(target)}"`;
+    this.#link = { target, words: '' };
+    const address = escaped(target);
+    return ` href="${address}" title="${address}" target="_blank" rel="noopener noreferrer"`;
+  }
+
+  #attributes(attributes: Attributes): void {
+    for (const [key, value] of Object.entries(attributes)) {
+      if (key === 'background') this.#source(key, value);
+      if (!ATTRIBUTES.has(key) || (key === 'title' && this.#link !== null)) continue;
+      if (key === 'style') this.#look(value);
+      if (key === 'bgcolor' || key === 'color') this.hasColours = true;
+      this.pieces.push(` ${key}="${escaped(value)}"`);
+    }
+  }
+
+  #look(style: string): void {
+    if (COLOURED.test(style)) this.hasColours = true;
+    if (CSS_FROM_INTERNET.test(style) && !this.#ports.showsInternet) this.holdsBack = true;
+  }
+
+  #picture(attributes: Attributes): void {
+    const { src = '', alt = '' } = attributes;
+    const isInternet = isFromInternet(src);
+    if (isInternet && isPixel(attributes)) return;
+    const place = this.pieces.length;
+    this.pieces.push('<img');
+    if (this.#source('src', src)) {
+      this.#attributes({ alt: '', ...attributes, ...proportionalStyle(attributes) });
+      this.pieces.push('>');
+      this.heightPx += Math.min(Number.parseInt(attributes.height ?? '', 10) || 200, 600);
+      return;
+    }
+    this.pieces.length = place;
+    const said = alt.replace(/\s+/g, ' ').trim();
+    if (said !== '') this.pieces.push(`<i>[<bdi>${escaped(said)}</bdi>]</i>`);
+  }
+
+  /** False: there is no picture to show. */
+  #source(key: string, given: string): boolean {
+    const source = given.trim();
+    if (/^data:image\//i.test(source)) {
+      this.pieces.push(` ${key}="${escaped(source)}"`);
+      return true;
+    }
+    if (isFromInternet(source)) {
+      if (!this.#ports.showsInternet) this.holdsBack = true;
+      else this.pieces.push(` ${key}="${escaped(source.replace(/^(?:http:)?\/\//i, 'https://'))}"`);
+      return this.#ports.showsInternet;
+    }
+    const entity = this.#ports.picture(source);
+    if (!entity) return false;
+    this.pictures.add(entity);
+    this.pieces.push(` ${key}="`, entity, '"');
+    return true;
+  }
+
+  /** Word writes smileys and bullets as letters of a font that phones do not have. */
+  #fontOf({ style, face }: Attributes): ReturnType<typeof symbolFontOf> {
+    const said = /(?:^|;)\s*font-family\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
+    return said === undefined ? (this.#open.at(-1)?.font ?? null) : symbolFontOf(said);
+  }
+}
+
+const EM_POINTS = 12;
+
+/** The page forces `height:auto`, so that a picture keeps its proportions when it is narrowed. This restores the sender's height. */
+function proportionalStyle(attributes: Attributes): Attributes {
+  const [width, height] = pictureSides(attributes, EM_POINTS);
+  if (height === null) return {};
+  const { style = '' } = attributes;
+  const hasWidth = 'width' in attributes || /(?:^|;)\s*width\s*:/i.test(style);
+  const limit = hasWidth ? '' : `;max-height:${height}pt`;
+  const shape = width === null ? limit : `;aspect-ratio:${(width / height).toFixed(4)}`;
+  return { style: `${style};height:auto!important${shape}` };
+}
+
+const NOTE_STYLE =
+  'all:unset!important;display:inline!important;font-size:.8em!important;opacity:.75!important;overflow-wrap:anywhere!important';
+
+const isFromInternet = (source: string): boolean => /^\s*(?:https?:)?\/\//i.test(source);
+
+const escaped = (text: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');

@@ -1,0 +1,196 @@
+/**
+ * What happens to letters by time: those whose reader was not told yet are announced together, unread ones that will go are told
+ * of, and all go when their time is over. The gateways write the mails; here it is said, once for each letter. Letters that were on
+ * their way when the owner of a mailbox closed it go as well: nobody can read them.
+ *
+ * It follows the changes of the store, so that a look costs nothing while nothing is due. It knows only the letters whose time comes
+ * soon, and reads all rows once a day to find the next ones. A note is written before its mark: after a crash it is said twice, and a
+ * gateway knows that.
+ */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
+import { neverRead, type WriteNote } from './note-writer.ts';
+import {
+  type ItemRow,
+  isClosedByOwner,
+  isTakenBack,
+  isUnread,
+  type MailboxRow,
+} from './store/mailbox-rows.ts';
+import type { MailboxStore } from './store/mailbox-store.ts';
+
+const NEVER = Number.POSITIVE_INFINITY;
+const POLL_MS = 1000;
+const CHANGES_MAX = 500;
+/** How long before its end a reader is told that a letter goes; a third of its time where that is less. */
+const ENDING_MS = 7 * DAY_MS;
+/** Those that go soon after are told of in the same mail. */
+const TOGETHER_MS = 3 * DAY_MS;
+/** Letters whose time comes later are not kept in memory. None waits longer for its announcement. */
+const AHEAD_MS = 2 * DAY_MS;
+/** By then a server that was away has said whether the letter was read there. */
+const RECALL_MS = DAY_MS;
+/** How long a letter stays in a mailbox whose owner has closed it: by then another server has told its marks, or a new password. */
+const CLOSED_MS = 600_000;
+
+interface Known {
+  readonly mailbox: string;
+  readonly dueAtMs: number;
+  /** When it was first seen here. */
+  readonly cameAtMs: number;
+}
+
+type Store = Pick<MailboxStore, 'changes' | 'row' | 'items' | 'item' | 'mergeItem'>;
+
+export interface LetterClock {
+  /** Does what is due. */
+  look(nowMs: number): Promise<void>;
+}
+
+export function letterClock(store: Store, writeNote: WriteNote): LetterClock {
+  const letters = new Map<string, Known>();
+  /** Mailboxes that their owners have closed, and since when that is known here. */
+  const closed = new Map<string, number>();
+  let number = 0;
+  /** Whatever is due until then is in `letters`. */
+  let knownUntilMs = Number.NEGATIVE_INFINITY;
+  let nextMs = NEVER;
+
+  const closedAt = (mailbox: string, cameAtMs: number): number =>
+    Math.max(closed.get(mailbox) ?? NEVER, cameAtMs) + CLOSED_MS;
+
+  function know(mailbox: string, row: ItemRow, nowMs: number): void {
+    const key = `item/${mailbox}/${row.name}`;
+    const cameAtMs = letters.get(key)?.cameAtMs ?? nowMs;
+    const dueAtMs = row.goneAtMs === undefined ? Math.min(dueAt(row), closedAt(mailbox, cameAtMs)) : NEVER;
+    if (dueAtMs > knownUntilMs) letters.delete(key);
+    else {
+      letters.set(key, { mailbox, dueAtMs, cameAtMs });
+      nextMs = Math.min(nextMs, dueAtMs);
+    }
+  }
+
+  async function knowMailbox(mailbox: string, row: MailboxRow, nowMs: number): Promise<void> {
+    const isClosed = isClosedByOwner(row);
+    if (isClosed === closed.has(mailbox)) return;
+    if (isClosed) closed.set(mailbox, nowMs);
+    else closed.delete(mailbox);
+    for (const item of await store.items(mailbox)) know(mailbox, item, nowMs);
+  }
+
+  async function follow(nowMs: number): Promise<void> {
+    if (nowMs > knownUntilMs - DAY_MS) {
+      number = 0;
+      knownUntilMs = nowMs + AHEAD_MS;
+    }
+    for (;;) {
+      const changes = await store.changes(number, CHANGES_MAX);
+      for (const { key, row } of changes) {
+        const [kind, mailbox = ''] = key.split('/');
+        if (kind === 'item') know(mailbox, row as ItemRow, nowMs);
+        else if (kind === 'mailbox') await knowMailbox(mailbox, row as MailboxRow, nowMs);
+      }
+      number = changes.at(-1)?.number ?? number;
+      if (changes.length < CHANGES_MAX) return;
+    }
+  }
+
+  async function serve(mailbox: string, nowMs: number): Promise<void> {
+    const row = (await store.row(`mailbox/${mailbox}`)) as MailboxRow | null;
+    // Its reader has the letter in the PDF, and is told nothing.
+    const tell: WriteNote = row?.record.ofPdf ? () => {} : writeNote;
+    const rows = await store.items(mailbox);
+    const mark = async (some: readonly ItemRow[], marks: Partial<ItemRow>): Promise<void> => {
+      for (const row of some) await store.mergeItem(mailbox, { ...row, ...marks });
+    };
+    const noteOn = ({ name, about }: ItemRow) => ({
+      mailbox,
+      item: name,
+      atMs: nowMs,
+      ...(about && { about }),
+    });
+    const cameAt = ({ name }: ItemRow): number => letters.get(`item/${mailbox}/${name}`)?.cameAtMs ?? nowMs;
+    const over = rows.filter((row) => endOf(row) <= nowMs || closedAt(mailbox, cameAt(row)) <= nowMs);
+    for (const row of over) if (isUnread(row)) tell(neverRead(mailbox, row, nowMs));
+    await mark(over, { goneAtMs: nowMs });
+    const unread = rows.filter((row) => isUnread(row) && !over.includes(row));
+
+    const waiting = unread.filter((row) => announcedAt(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
+    if (waiting[0]) {
+      tell({ note: 'waiting', ...noteOn(waiting[0]), cameAtMs: Math.max(...waiting.map(cameAt)) });
+      await mark(waiting, { waitingToldAtMs: nowMs });
+    }
+
+    const [first] = unread.filter((row) => endingAt(row) <= nowMs).sort((a, b) => endOf(a) - endOf(b));
+    if (first) {
+      tell({ note: 'ending', ...noteOn(first), endsAtMs: endOf(first) });
+      const told = unread.filter(
+        (row) => row.endingToldAtMs === undefined && endingAt(row) <= nowMs + TOGETHER_MS,
+      );
+      await mark(told, { endingToldAtMs: nowMs });
+    }
+  }
+
+  /** No reader has it among the letters any more. */
+  async function endTakenBack(mailbox: string, key: string, nowMs: number): Promise<void> {
+    const row = await store.item(mailbox, key.split('/').slice(2).join('/'));
+    if (row && isTakenBack(row) && row.goneAtMs === undefined && dueAt(row) <= nowMs)
+      await store.mergeItem(mailbox, { ...row, goneAtMs: nowMs });
+  }
+
+  return {
+    async look(nowMs) {
+      await follow(nowMs);
+      if (nowMs < nextMs) return;
+      const due = [...letters].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
+      const mailboxes = [...new Set(due.map(([, known]) => known.mailbox))];
+      await runAll([
+        ...mailboxes.map((mailbox) => () => serve(mailbox, nowMs)),
+        ...due.map(
+          ([key, { mailbox }]) =>
+            () =>
+              endTakenBack(mailbox, key, nowMs),
+        ),
+      ]);
+      await follow(nowMs);
+      nextMs = NEVER;
+      for (const { dueAtMs } of letters.values()) nextMs = Math.min(nextMs, dueAtMs);
+    },
+  };
+}
+
+/** `now`: null while it is not known. Gives the function that stops it. */
+export function keepLetterClock(
+  store: Store,
+  writeNote: WriteNote,
+  now: () => number | null,
+  log: Log,
+): () => Promise<void> {
+  const clock = letterClock(store, writeNote);
+  return poll(
+    POLL_MS,
+    async () => {
+      const nowMs = now();
+      if (nowMs !== null) await clock.look(nowMs);
+    },
+    (error) => log.error({ error: error.message }, 'letters whose time has come'),
+  );
+}
+
+const endOf = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
+
+const announcedAt = ({ announceAtMs, waitingToldAtMs }: ItemRow): number =>
+  waitingToldAtMs === undefined ? (announceAtMs ?? NEVER) : NEVER;
+
+const endingAt = (row: ItemRow): number =>
+  row.endingToldAtMs === undefined ? endOf(row) - Math.min(ENDING_MS, (endOf(row) - row.atMs) / 3) : NEVER;
+
+/** When there is something to do with it next. */
+function dueAt(row: ItemRow): number {
+  if (row.goneAtMs !== undefined) return NEVER;
+  if (isTakenBack(row)) return Math.min(endOf(row), (row.recalledAtMs ?? 0) + RECALL_MS);
+  return isUnread(row) ? Math.min(endOf(row), announcedAt(row), endingAt(row)) : endOf(row);
+}

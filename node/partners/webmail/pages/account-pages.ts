@@ -1,0 +1,151 @@
+/** A partner's own account: password, second factor, where somebody is or was signed in, and its end. */
+
+import { alertBox, type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import type { OwnKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
+import { ways } from './navigation.ts';
+
+export interface ShownSignIn {
+  readonly id: string;
+  readonly atMs: number;
+  /** Empty: no browser that we know. */
+  readonly browser: string;
+  readonly system: string;
+  /** Network address. */
+  readonly peer: string;
+  readonly state: 'here' | 'open' | 'ended';
+}
+
+export function accountPage(
+  frame: Frame,
+  address: string,
+  signIns: readonly ShownSignIn[],
+  formToken: string,
+): string {
+  const { root, language } = frame;
+  const t = webmailTexts(language);
+  return page(
+    frame,
+    t('account.accountTitle'),
+    html`<p>${t('account.accountLead', { address })}</p>
+<ul>
+<li><a href="${root}password">${t('common.changePasswordTitle')}</a></li>
+<li><a href="${root}account/second">${t('twoFactor.title')}</a></li>
+<li><a href="${root}account/delete">${t('account.deleteTitle')}</a></li>
+</ul>
+<h2>${t('account.signInsTitle')}</h2>
+<p class="hint">${t('account.signInsLead')}</p>
+<ul>${signIns.map((one) => signInRow(frame, one, formToken))}</ul>
+${ways(frame, formToken)}`,
+  );
+}
+
+function signInRow(
+  frame: Frame,
+  { id, atMs, browser, system, peer, state }: ShownSignIn,
+  formToken: string,
+): Html {
+  const t = webmailTexts(frame.language);
+  const name =
+    browser === ''
+      ? t('account.unknownBrowser')
+      : system === ''
+        ? browser
+        : t('account.browserOn', { browser, system });
+  const stateText = { here: t('account.thisSession'), open: t('account.stillSignedIn'), ended: '' }[state];
+  return html`<li><p>${timeOf(frame.language, atMs)}<br>${name}, ${peer}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
+${
+  state === 'open'
+    ? html`<form method="post" action="${frame.root}account/end">${tokenField(formToken)}<input type="hidden" name="id" value="${id}"><button type="submit" class="quiet">${t('account.endSession')}</button></form>`
+    : null
+}</li>`;
+}
+
+export function deletePage(frame: Frame, formToken: string, isWrong: boolean): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('account.deleteTitle'),
+    html`${isWrong ? alertBox(t('account.wrongCurrentPassword')) : null}
+<p>${t('account.deleteLead')}</p>
+<form method="post" class="stack">
+${tokenField(formToken)}
+${passwordField(frame)}
+<button type="submit">${t('account.deleteButton')}</button>
+</form>
+${ways(frame, formToken)}`,
+  );
+}
+
+/** The one in use. */
+export function passwordField({ language }: Frame, id = 'password', name = 'password'): Html {
+  return html`<label for="${id}">${webmailTexts(language)('account.currentPassword')}</label>
+<input id="${id}" name="${name}" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" required>`;
+}
+
+export function deletedPage(frame: Frame): string {
+  const t = webmailTexts(frame.language);
+  return page({ ...frame, here: null }, t('account.deletedTitle'), html`<p>${t('account.deletedText')}</p>`);
+}
+
+/** Choosing another password, of one's own accord or after the first sign-in. */
+export interface AccountPasswordForm extends PasswordForm {
+  readonly isFirst: boolean;
+  /** What was typed as the password in use is not it. */
+  readonly isWrong: boolean;
+  /** For programs that keep passwords. */
+  readonly address: string;
+}
+
+export function passwordPage(frame: Frame, form: AccountPasswordForm): string {
+  const t = webmailTexts(frame.language);
+  const { isFirst, isWrong, address } = form;
+  const before = html`${isWrong ? alertBox(t('account.wrongCurrentPassword')) : null}
+<input type="text" name="username" autocomplete="username" value="${address}" hidden>
+${isFirst ? null : passwordField(frame, 'current', 'current')}`;
+  const words = isFirst
+    ? {
+        title: t('common.choosePasswordTitle'),
+        lead: t('account.firstLead'),
+        button: t('common.choosePassword'),
+      }
+    : {
+        title: t('common.changePasswordTitle'),
+        lead: t('account.passwordLead'),
+        button: t('common.changePassword'),
+      };
+  return chooseForm(frame, { ...words, before }, form);
+}
+
+/** Where a partner uploads a certificate or OpenPGP key of her own. */
+export function ownKeyPage(frame: Frame, formToken: string, problem: OwnKeyProblem | null): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('ownKey.title'),
+    html`${problem === null ? null : alertBox(t(`ownKey.problems.${problem}`))}
+<p>${t('ownKey.lead')}</p>
+<form method="post" action="./own-key" enctype="multipart/form-data" class="stack">
+${tokenField(formToken)}
+<label for="key">${t('ownKey.file')}</label>
+<input id="key" name="key" type="file" aria-describedby="kinds" required>
+<p id="kinds" class="hint">${t('ownKey.hint')}</p>
+<button type="submit">${t('ownKey.upload')}</button>
+</form>
+${ways(frame, formToken)}`,
+  );
+}
+
+/** `isTaken`: a gateway has it. */
+export function ownKeySentPage(frame: Frame, formToken: string, isTaken: boolean): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('ownKey.doneTitle'),
+    html`<p role="status">${isTaken ? t('ownKey.done') : t('ownKey.pending')}</p>
+<p><a href="./inbox">${t('mailbox.inbox')}</a></p>
+${ways(frame, formToken)}`,
+  );
+}

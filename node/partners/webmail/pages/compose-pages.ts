@@ -1,0 +1,190 @@
+/** Writing a message: to whom, about what, and the form that it shares with the portal. */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { type AnswerFormFacts, answerForm, type ReplyLimits } from '#node/partners/page-kit/compose-form.ts';
+import { alertBox, type Frame, page, timeOf, tokenField, unsentText } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import type { WrittenForm } from '#node/partners/webmail/compose/compose-form.ts';
+import type { Person } from '#node/partners/webmail/compose/contacts.ts';
+import type { DraftPlace, Drafts } from '#node/partners/webmail/compose/drafts.ts';
+import type { AboutLetter } from '#node/partners/webmail/compose/original-message.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
+import { ways } from './navigation.ts';
+
+export interface WritePage {
+  readonly form: WrittenForm;
+  /** Who can be written to. */
+  readonly people: readonly Person[];
+  /** What is answered or passed on. */
+  readonly about: Pick<AboutLetter, 'quoted' | 'enclosed'> | null;
+  readonly draft: DraftPlace;
+  readonly limits: ReplyLimits;
+  readonly formToken: string;
+  /** Names whose text the browser keeps; the same for each session of a mailbox. */
+  readonly owner: string;
+  readonly submission: string;
+  /** What is wrong. */
+  readonly told: string | null;
+  /** What went well. */
+  readonly done: string | null;
+  /** Of the session, to sign out. */
+  readonly sessionToken: string;
+}
+
+const SHOWN_PEOPLE = 5;
+
+const TITLES = { new: 'newMessage', answer: 'reply', all: 'replyAll', forward: 'forward' } as const;
+
+export function writePage(
+  frame: Frame,
+  { form, people, about, draft, told, done, ...rest }: WritePage,
+): string {
+  const t = webmailTexts(frame.language);
+  const title = t(`compose.${TITLES[form.kind]}`);
+  const isNobody = people.length === 0 && form.to.length === 0;
+  if (isNobody)
+    return page(frame, title, html`<p>${t('compose.noContacts')}</p>${ways(frame, rest.sessionToken)}`);
+  const [only] = people;
+  const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
+  const others = people.filter(({ address }) => !to.some(isSame(address)));
+  const above = html`<input type="hidden" name="kind" value="${form.kind}">
+<input type="hidden" name="about" value="${form.about}">
+<input type="hidden" name="draft" value="${draft.name}">
+<input type="hidden" name="version" value="${draft.version}">
+${choiceOf({ name: 'to', legend: t('compose.to'), people, chosen: to, more: t('compose.moreRecipients') })}
+${choiceOf({ name: 'cc', legend: t('compose.cc'), people: others, chosen: form.cc, more: t('compose.moreRecipients') })}
+<label for="subject">${t('common.subject')}</label>
+<input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
+  const below = html`<button type="submit" class="quiet" formaction="./draft">${t('compose.saveDraft')}</button>
+<p class="hint" id="draft-state" role="status">${t('compose.draftNote')}</p>`;
+  const facts: AnswerFormFacts = {
+    action: `./write?kind=${form.kind}&about=${form.about}`,
+    ...{
+      formToken: rest.formToken,
+      submission: rest.submission,
+      message: form.message,
+      ended: t('compose.signedOut'),
+    },
+    ...{ letter: `${form.kind} ${form.about} ${draft.name}`, session: rest.owner, above, below },
+    draft: { place: './draft', kept: t('compose.draftSaved'), apart: t('compose.draftConflict') },
+  };
+  return page(
+    frame,
+    title,
+    html`${told === null ? null : alertBox(told)}${done === null ? null : html`<p role="status">${done}</p>`}
+${answerForm(frame, rest.limits, facts)}
+${about === null ? null : along(frame, about)}
+${ways(frame, rest.sessionToken)}`,
+  );
+}
+
+/** Mail programs write `Alice@Example.org` in one mail and `alice@example.org` in the next. */
+const isSame =
+  (one: string) =>
+  (other: string): boolean =>
+    addressKey(one) === addressKey(other);
+
+interface Choice {
+  readonly name: 'to' | 'cc';
+  readonly legend: string;
+  readonly people: readonly Person[];
+  readonly chosen: readonly string[];
+  /** What the others are behind, when there are many. */
+  readonly more: string;
+}
+
+/** Chosen ones first. Where nobody is chosen yet a few stand open, but those for a copy. */
+function choiceOf({ name, legend, people, chosen, more }: Choice): Html {
+  const isChosen = ({ address }: Person): boolean => chosen.some(isSame(address));
+  const strangers = chosen.filter((address) => !people.some((person) => isSame(address)(person.address)));
+  const first = [...people.filter(isChosen), ...strangers.map((address) => ({ address, name: '' }))];
+  const others = people.filter((person) => !isChosen(person));
+  const row = (isOn: boolean) => (person: Person) =>
+    html`<label class="person"><input type="checkbox" name="${name}" value="${person.address}"${isOn ? html` checked` : null}> <span><bdi>${person.name || person.address}</bdi>${person.name === '' ? null : html` <span class="hint">${person.address}</span>`}</span></label>`;
+  const rows = others.map(row(false));
+  if (first.length === 0 && others.length === 0) return html``;
+  if (first.length === 0 && name === 'cc')
+    return html`<details class="people"><summary>${legend}</summary><div role="group" aria-label="${legend}">${rows}</div></details>`;
+  const isShort = first.length === 0 && others.length <= SHOWN_PEOPLE;
+  const rest =
+    rows.length === 0 || isShort ? rows : html`<details><summary>${more}</summary>${rows}</details>`;
+  return html`<fieldset class="people"><legend>${legend}</legend>${first.map(row(true))}${rest}</fieldset>`;
+}
+
+function along({ language }: Frame, { quoted, enclosed }: Pick<AboutLetter, 'quoted' | 'enclosed'>): Html {
+  const t = webmailTexts(language);
+  const files = enclosed.map(({ name }) => html`<li><bdi>${name}</bdi></li>`);
+  return html`${files.length === 0 ? null : html`<h2>${t('compose.forwardedFiles')}</h2><ul>${files}</ul>`}
+<details><summary>${t('compose.quoted')}</summary><pre class="quoted">${quoted.trim()}</pre></details>`;
+}
+
+/** `isTaken`: a gateway has it. */
+export function sentPage(
+  frame: Frame,
+  { people, isTaken }: { readonly people: string; readonly isTaken: boolean },
+  formToken: string,
+): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    isTaken ? t('compose.deliveredTitle') : t('compose.waitingTitle'),
+    html`<p role="status">${t(isTaken ? 'compose.deliveredText' : 'compose.waitingText', { people })}</p>
+<p><a href="${frame.root}inbox">${t('mailbox.inbox')}</a></p>
+${ways(frame, formToken)}`,
+  );
+}
+
+/** A text that cannot be sent as the one who wrote it. */
+export function otherAccountPage(frame: Frame, message: string): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('compose.otherAccountTitle'),
+    html`<p>${t('compose.otherAccountText')}</p>
+${unsentText(frame, message)}`,
+  );
+}
+
+export function draftsPage(
+  frame: Frame,
+  drafts: Awaited<ReturnType<Drafts['list']>>,
+  formToken: string,
+): string {
+  const t = webmailTexts(frame.language);
+  const rows = drafts.map(
+    ({
+      place,
+      atMs,
+      form,
+    }) => html`<li><a href="./write?draft=${place.name}">${form.subject || t('mailbox.noSubject')}</a>
+<p class="hint">${form.to.join(', ')} · ${timeOf(frame.language, atMs)}</p>
+<form method="post" action="./drafts">${tokenField(formToken)}<input type="hidden" name="draft" value="${place.name}"><button type="submit" class="quiet" aria-label="${`${t('compose.deleteDraft')}: ${form.subject || t('mailbox.noSubject')}`}">${t('compose.deleteDraft')}</button></form></li>`,
+  );
+  return page(
+    frame,
+    t('compose.drafts'),
+    html`${rows.length === 0 ? html`<p>${t('compose.noDrafts')}</p>` : html`<ul class="drafts">${rows}</ul>`}
+${ways(frame, formToken)}`,
+  );
+}
+
+/** `fields`: of the form to write. */
+export function textBackPage(frame: Frame, fields: URLSearchParams): string {
+  const t = webmailTexts(frame.language);
+  const hidden = [...fields]
+    .filter(([name]) => name !== 'message')
+    .map(([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`);
+  return page(
+    frame,
+    t('compose.otherAccountTitle'),
+    html`${alertBox(t('compose.textRecovered'))}
+<p><a class="button" href="${frame.root}" target="_blank">${t('account.signInTitle')}</a></p>
+<form method="post" action="./draft" enctype="multipart/form-data" class="stack">
+${hidden}
+<label for="message">${t('common.yourText')}</label>
+<textarea id="message" name="message" rows="12">
+${fields.get('message') ?? ''}</textarea>
+<button type="submit">${t('compose.saveDraft')}</button>
+</form>`,
+  );
+}

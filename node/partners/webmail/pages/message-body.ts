@@ -1,0 +1,109 @@
+/** The parts of a letter as HTML: within its page, where foreign HTML stands in frames, and as one page for printing. */
+
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import type { TextLine } from '#domain/kernel/text/text-lines.ts';
+import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
+import type { LetterPart } from '#node/partners/webmail/mailbox/message-parts.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
+
+/** Signs behind an address belong to the sentence around it. */
+const ADDRESS = /\bhttps?:\/\/[^\s<>"'`\u2066-\u2069]{1,2000}/gi;
+const BEHIND = /[.,;:!?)\]}»”’*_]+$/;
+
+export function textHtml(lines: readonly TextLine[], depth = 0): Html {
+  const blocks: Html[] = [];
+  for (let i = 0; i < lines.length; ) {
+    let end = i;
+    if (lines[i]!.depth > depth) {
+      while (end < lines.length && lines[end]!.depth > depth) end += 1;
+      blocks.push(html`<blockquote>${textHtml(lines.slice(i, end), depth + 1)}</blockquote>`);
+    } else if (lines[i]!.text.trim() === '') end += 1;
+    else {
+      while (end < lines.length && lines[end]!.depth === depth && lines[end]!.text.trim() !== '') end += 1;
+      const text = lines.slice(i, end).map((line) => line.text.trimEnd());
+      blocks.push(html`<p class="plain" dir="auto">${linked(text.join('\n'))}</p>`);
+    }
+    i = end;
+  }
+  return joined(blocks);
+}
+
+const joined = (pieces: readonly Html[]): Html => new Html(pieces.map(({ text }) => text).join(''));
+
+function linked(text: string): Html {
+  const pieces: Html[] = [];
+  let at = 0;
+  for (const { 0: found, index } of text.matchAll(ADDRESS)) {
+    const address = found.replace(BEHIND, '');
+    if (!URL.canParse(address)) continue;
+    pieces.push(
+      html`${text.slice(at, index)}<a href="${address}" target="_blank" rel="noopener noreferrer">${address}</a>`,
+    );
+    at = index + address.length;
+  }
+  return joined([...pieces, html`${text.slice(at)}`]);
+}
+
+/** In pixels, where no script tells the real height. */
+const FRAME_HEIGHT_MIN = 160;
+const FRAME_HEIGHT_MAX = 8_000;
+
+/** Rather too high: a text that ends in the middle of its frame is taken for the whole. */
+const SPARE = 1.3;
+const frameHeight = (heightPx: number): number =>
+  Math.round(Math.min(FRAME_HEIGHT_MAX, Math.max(FRAME_HEIGHT_MIN, heightPx * SPARE)));
+
+interface Places {
+  /** Of the HTML with this number among those of the letter. */
+  frame(number: number): string;
+  picture(entity: MimeEntity): string | null;
+}
+
+export function partsInPage(
+  parts: readonly LetterPart[],
+  language: Language,
+  places: Places,
+): readonly Html[] {
+  let number = -1;
+  return parts.map((part) => {
+    if (part.kind === 'html') {
+      number += 1;
+      const height = frameHeight(part.clean.heightPx);
+      return html`<iframe class="foreign${part.clean.hasColours ? ' coloured' : ''}" src="${places.frame(number)}" height="${height}" title="${webmailTexts(language)('mailbox.textOfMessage')}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
+    }
+    if (part.kind !== 'picture') return ownHtml(part, language);
+    const source = places.picture(part.entity);
+    return source === null
+      ? html``
+      : html`<p><img class="shown" src="${source}" alt="${fileNameOf(part.entity)}" loading="lazy"></p>`;
+  });
+}
+
+/** Pictures stand for themselves in attributes. */
+export function partsInOne(
+  parts: readonly LetterPart[],
+  language: Language,
+): readonly (string | MimeEntity)[] {
+  return parts.flatMap((part): readonly (string | MimeEntity)[] => {
+    if (part.kind === 'html') return ['<div>', ...part.clean.pieces, '</div>'];
+    if (part.kind === 'picture')
+      return ['<p><img src="', part.entity, html`" alt="${fileNameOf(part.entity)}"></p>`.text];
+    return [ownHtml(part, language).text];
+  });
+}
+
+function ownHtml(part: Exclude<LetterPart, { kind: 'html' | 'picture' }>, language: Language): Html {
+  if (part.kind === 'text') return textHtml(part.lines);
+  if (part.kind === 'invitation') return html`<div class="event">${rowsHtml(part.rows)}</div>`;
+  return html`<h2 class="forwarded"><span>${PDF_LABELS[language].forwarded}</span> <bdi>${part.subject || webmailTexts(language)('mailbox.noSubject')}</bdi></h2>
+${rowsHtml(part.rows)}`;
+}
+
+/** Those without a value are left out. */
+export const rowsHtml = (rows: readonly (readonly [string, string])[]): Html =>
+  html`<dl class="about">${rows
+    .filter(([, value]) => value !== '')
+    .map(([label, value]) => html`<dt>${label}</dt><dd class="plain">${value}</dd>`)}</dl>`;

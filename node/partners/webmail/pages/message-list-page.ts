@@ -1,0 +1,115 @@
+/** A list of letters: what came, or what was sent. */
+
+import type { Language } from '#domain/kernel/language.ts';
+import { type Frame, page, tokenField } from '#node/partners/page-kit/frame.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
+import type { Box, ListedLetter } from '#node/partners/webmail/mailbox/open-mailbox.ts';
+import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
+import { dayHtml, dayWords, webmailTexts } from '../mailbox/texts.ts';
+import { ways } from './navigation.ts';
+
+/** The end of a letter is told when it is this near. */
+const ENDING_MS = 14 * 86_400_000;
+
+export interface LetterList {
+  readonly box: Box;
+  readonly letters: readonly ListedLetter[];
+  /** From 1. */
+  readonly page: number;
+  readonly pages: number;
+  /** Words that were searched for, and how many letters have them; null: no search. */
+  readonly search: { readonly words: string; readonly found: number } | null;
+  /** There is something to search. */
+  readonly isEmpty: boolean;
+  /** Names of sent ones that no gateway has yet. */
+  readonly waiting: readonly string[];
+  readonly formToken: string;
+  readonly nowMs: number;
+}
+
+export function letterListPage(frame: Frame, list: LetterList): string {
+  const t = webmailTexts(frame.language);
+  const { box, letters, search, isEmpty, formToken } = list;
+  const nothing =
+    search === null
+      ? box === 'inbox'
+        ? t('mailbox.empty')
+        : t('mailbox.nothingSent')
+      : t('mailbox.noResults');
+  return page(
+    frame,
+    t(`mailbox.${box}`),
+    html`${isEmpty ? null : searchForm(frame, list)}
+${search === null ? null : html`<p role="status">${t('mailbox.found', { count: search.found })} · <a href="./${box}">${t('mailbox.showAll')}</a></p>`}
+${
+  letters.length === 0
+    ? html`<p class="nothing">${nothing}</p>`
+    : html`<form method="post" action="./delete">
+${tokenField(formToken)}
+<ul class="letters">${letters.map((letter) => letterRow(frame, list, letter))}</ul>
+<button type="submit" class="quiet chosen">${t('mailbox.deleteSelected')}</button>
+</form>`
+}
+${pageLinks(frame.language, list)}
+${ways(frame, formToken)}`,
+  );
+}
+
+const searchForm = ({ language }: Frame, { box, search }: LetterList): Html => {
+  const t = webmailTexts(language);
+  return html`<form class="search" role="search" action="./${box}">
+<label for="q">${t('mailbox.search')}</label>
+<input id="q" name="q" type="search" maxlength="200" placeholder="${t('mailbox.searchHint')}" value="${search?.words ?? ''}">
+<button type="submit" class="quiet">${t('mailbox.search')}</button>
+</form>`;
+};
+
+function letterRow(
+  { language, root }: Frame,
+  { box, nowMs, waiting }: LetterList,
+  { row, header }: ListedLetter,
+): Html {
+  const t = webmailTexts(language);
+  const subject = header.subject || t('mailbox.noSubject');
+  const isUnread = box === 'inbox' && isNew(row);
+  const ends = row.expiresAtMs !== null && row.expiresAtMs - nowMs < ENDING_MS ? row.expiresAtMs : null;
+  const state = [
+    row.answeredAtMs === undefined ? '' : t('mailbox.replied'),
+    waiting.includes(row.name) ? t('compose.pending') : '',
+    ends === null ? '' : t('mailbox.expires', { day: dayWords(language, ends, nowMs) }),
+  ]
+    .filter((one) => one !== '')
+    .join(' · ');
+  const people =
+    box === 'inbox' ? header.from : [header.to, header.cc].filter((one) => one !== '').join(', ');
+  return html`<li${isUnread ? html` class="new"` : null}>
+<input type="checkbox" name="letter" value="${row.name}" aria-label="${t('mailbox.select', { subject })}">
+<a href="${root}letters/${row.name}">
+<span class="who"><bdi>${namesIn(people)}</bdi></span>
+${dayHtml(language, header.atMs, nowMs)}
+<span class="subject">${isUnread ? html`<strong class="mark">${t('mailbox.isNew')}</strong> ` : null}<bdi>${subject}</bdi></span>
+${header.files > 0 ? html`<span class="clip">${CLIP}<span class="unseen">${t('mailbox.fileCount', { count: header.files })}</span></span>` : null}
+${state === '' ? null : html`<span class="state">${state}</span>`}
+</a></li>`;
+}
+
+const CLIP = new Html(
+  '<svg viewBox="0 0 24 24" width="18" height="18" aria-hidden="true" focusable="false"><path d="M20 11l-8.5 8.5a5 5 0 0 1-7-7L13 4a3.3 3.3 0 0 1 4.700 4.700l-8.400 8.400a1.700 1.700 0 0 1-2.400-2.400L14.500 7" fill="none" stroke="currentColor" stroke-width="2" stroke-linecap="round"/></svg>',
+);
+
+/** `Anna Berg <anna@…>, Ben Carr <ben@…>` as `Anna Berg, Ben Carr`; who has no name is told by the address. */
+const namesIn = (people: string): string => people.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
+
+function pageLinks(language: Language, { box, page, pages, search }: LetterList): Html {
+  const t = webmailTexts(language);
+  if (pages <= 1) return html``;
+  const to = (number: number): string => {
+    const asked = new URLSearchParams({ ...(search && { q: search.words }), page: String(number) });
+    return `./${box}?${asked}`;
+  };
+  return html`<nav class="pages" aria-label="${t('mailbox.pages')}">
+${page > 1 ? html`<a href="${to(page - 1)}" rel="prev">${t('mailbox.newer')}</a>` : html`<span></span>`}
+<span>${page} / ${pages}</span>
+${page < pages ? html`<a href="${to(page + 1)}" rel="next">${t('mailbox.older')}</a>` : html`<span></span>`}
+</nav>`;
+}

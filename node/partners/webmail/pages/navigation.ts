@@ -1,0 +1,28 @@
+/** Below each page of a mailbox: what concerns the account. */
+
+import type { Frame } from '#node/partners/page-kit/frame.ts';
+import { signOutButton } from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
+
+export function ways(frame: Frame, formToken: string, hasAccount = true): Html {
+  const { language, root } = frame;
+  const t = webmailTexts(language);
+  return html`<nav class="ways">
+${
+  hasAccount
+    ? html`<a href="${root}account">${t('account.accountTitle')}</a>
+<a href="${root}own-key">${t('ownKey.link')}</a>`
+    : null
+}
+<form method="post" action="${root}sign-out">${signOutButton(frame, formToken)}</form>
+</nav>`;
+}
+
+/** Above each page of an open mailbox: its lists. */
+export function mailboxNav({ language, root, here }: Pick<Frame, 'language' | 'root' | 'here'>): Html {
+  const t = webmailTexts(language);
+  const way = (place: 'inbox' | 'sent' | 'drafts' | 'write', words: string): Html =>
+    html`<a href="${root}${place}"${here === place ? html` aria-current="page"` : null}>${words}</a>`;
+  return html`<nav class="lists inner" aria-label="${t('mailbox.lists')}">${way('inbox', t('mailbox.inbox'))}${way('sent', t('mailbox.sent'))}${way('drafts', t('compose.drafts'))}${way('write', t('compose.newMessage'))}</nav>`;
+}

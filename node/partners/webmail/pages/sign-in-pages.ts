@@ -1,0 +1,100 @@
+/** Address and password; and a page for who comes by a link of another site. */
+
+import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
+import { Html, html } from '#node/partners/page-kit/html.ts';
+import { lockedText } from '#node/partners/page-kit/texts.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
+
+export type SignInTrouble =
+  | { readonly kind: 'wrong' | 'linkUsed' | 'busy' | 'notReady' | 'ended' | 'signedOut' | 'tooManyCodes' }
+  | { readonly kind: 'locked'; readonly waitMs: number };
+
+/** `next`: where to go then, below the root. */
+export function signInPage(
+  frame: Frame,
+  { address, next }: { readonly address: string; readonly next: string },
+  trouble: SignInTrouble | null,
+): string {
+  const t = webmailTexts(frame.language);
+  const told = trouble && troubleText(frame, trouble);
+  // Where the address is known already, the password is what is missing.
+  const [first, second] = [address === '', address !== ''].map((is) => (is ? new Html(' autofocus') : null));
+  return page(
+    frame,
+    t('account.signInTitle'),
+    html`${told === null ? null : trouble?.kind === 'signedOut' ? html`<p role="status">${told}</p>` : alertBox(told)}
+<p>${t('account.signInLead')}</p>
+<form method="post" action="${frame.root}sign-in" class="stack">
+<input type="hidden" name="next" value="${next}">
+<label for="address">${t('account.address')}</label>
+<input id="address" name="address" type="text" inputmode="email" autocomplete="username" autocapitalize="none" spellcheck="false" maxlength="320" value="${address}" required${first ?? null}>
+<label for="password">${t('common.password')}</label>
+<input id="password" name="password" type="password" autocomplete="current-password" autocapitalize="none" spellcheck="false" maxlength="512" aria-describedby="spelling" required${second ?? null}>
+<p id="spelling" class="hint">${t('account.passwordHint')}</p>
+<button type="submit">${t('account.signInTitle')}</button>
+</form>`,
+  );
+}
+
+/** Goes on by itself, without a script; `?` shows that it has been here. */
+export function goingOnPage(frame: Frame, place: string): string {
+  const t = webmailTexts(frame.language);
+  const target = `${frame.root}${place}?again`;
+  const shown = page(
+    frame,
+    t('account.redirectTitle'),
+    html`<p><a href="${target}">${t('account.redirectLink')}</a></p>`,
+  );
+  return shown.replace(
+    '</title>',
+    () => html`</title>\n<meta http-equiv="refresh" content="0; url=${target}">`.text,
+  );
+}
+
+const troubleText = ({ language }: Frame, trouble: SignInTrouble): string =>
+  trouble.kind === 'locked'
+    ? lockedText(language, trouble.waitMs)
+    : webmailTexts(language)(`account.${trouble.kind}`);
+
+/** Asks for the password of a PDF, whose button leads here: its mailbox is named by the link, and nobody has an account. */
+export function pdfSignInPage(
+  frame: Frame,
+  { address, next }: { readonly address: string; readonly next: string },
+  trouble: SignInTrouble | null,
+): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('pdf.title'),
+    html`${trouble === null ? null : alertBox(trouble.kind === 'wrong' ? t('pdf.wrong') : troubleText(frame, trouble))}
+<p>${t('pdf.lead')}</p>
+<form method="post" action="${frame.root}sign-in" class="stack">
+<input type="hidden" name="next" value="${next}">
+<input type="hidden" name="address" value="${address}">
+<label for="password">${t('common.password')}</label>
+<input id="password" name="password" type="password" autocomplete="off" autocapitalize="none" spellcheck="false" maxlength="512" required>
+<button type="submit">${t('pdf.open')}</button>
+</form>`,
+  );
+}
+
+/** `password`: of the link; it opens the mailbox until another one is chosen. */
+export function welcomePage(
+  frame: Frame,
+  { address, password }: { readonly address: string; readonly password: string },
+): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('welcome.title'),
+    html`<p>${t('welcome.lead')}</p>
+<form method="post" action="${frame.root}sign-in" class="stack">
+<input type="hidden" name="next" value="inbox">
+<input type="hidden" name="address" value="${address}">
+<input type="hidden" name="password" value="${password}">
+<input type="hidden" name="invited" value="yes">
+<button type="submit">${t('welcome.button')}</button>
+</form>
+<p>${t('welcome.used')} <a href="${frame.root}">${t('welcome.signIn')}</a></p>`,
+  );
+}

@@ -1,0 +1,164 @@
+/** Setting up the second step behind the password, and taking it off. */
+
+import {
+  alertBox,
+  type Frame,
+  page,
+  signOutButton,
+  tokenField,
+  withDate,
+} from '#node/partners/page-kit/frame.ts';
+import { type Html, html } from '#node/partners/page-kit/html.ts';
+import type { SecondFactor } from '#node/partners/webmail/mailbox/second-factor.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
+import { passwordField } from './account-pages.ts';
+import { ways } from './navigation.ts';
+
+/** Behind the password: a code of the app, of a mail or for recovery, or a passkey. */
+export interface SecondStep {
+  readonly formToken: string;
+  /** What the field for a code is for; `mailAway`: no gateway is there to send it. */
+  readonly code: 'app' | 'recovery' | 'mail' | 'mailAway';
+  /** Null: there is none to use. */
+  readonly passkey: PasskeyQuestion | null;
+  readonly isWrong: boolean;
+}
+
+const LEADS = {
+  app: 'appLead',
+  recovery: 'recoveryLead',
+  mail: 'emailLead',
+  mailAway: 'emailDelayed',
+} as const;
+
+export function secondStepPage(frame: Frame, { formToken, code, passkey, isWrong }: SecondStep): string {
+  const t = webmailTexts(frame.language);
+
+  return page(
+    frame,
+    t('twoFactor.stepTitle'),
+    html`${isWrong ? alertBox(t('twoFactor.wrong')) : null}
+${passkey && passkeyForm(frame, formToken, passkey, t('twoFactor.usePasskey'))}
+<p>${t(`twoFactor.${LEADS[code]}`)}</p>
+<form method="post" action="${frame.root}second" class="stack">
+${tokenField(formToken)}
+<label for="code">${t('twoFactor.code')}</label>
+<input id="code" name="code" type="text" autocomplete="one-time-code" autocapitalize="none" spellcheck="false" maxlength="40" required>
+<button type="submit">${t('common.continue')}</button>
+</form>
+${code === 'app' || code === 'recovery' ? html`<p class="hint">${t('twoFactor.allLost')}</p>` : null}
+<form method="post" action="${frame.root}sign-out" class="ways">${signOutButton(frame, formToken)}</form>`,
+  );
+}
+
+export function secondFactorPage(
+  frame: Frame,
+  { app, passkeys, recovery }: SecondFactor,
+  question: PasskeyQuestion,
+  formToken: string,
+  trouble: 'password' | 'passkey' | null,
+): string {
+  const t = webmailTexts(frame.language);
+  const told = { password: t('account.wrongCurrentPassword'), passkey: t('twoFactor.passkeyFailed') };
+
+  const since = (atMs: number): Html => html`<p>${withDate(frame.language, t('twoFactor.since'), atMs)}</p>`;
+  const remove = (
+    what: string,
+    label: string,
+  ): Html => html`<details><summary>${t('twoFactor.remove')}</summary>
+<form method="post" action="${frame.root}account/remove" class="stack" aria-label="${t('twoFactor.remove')}: ${label}">
+${tokenField(formToken)}<input type="hidden" name="what" value="${what}">
+<p class="hint">${t('twoFactor.removeLead')}</p>
+${passwordField(frame, `password-${what}`)}
+<button type="submit">${t('twoFactor.remove')}</button></form></details>`;
+  return page(
+    frame,
+    t('twoFactor.title'),
+    html`${trouble && alertBox(told[trouble])}
+<p>${t('twoFactor.lead')}</p>
+<h2>${t('twoFactor.app')}</h2>
+${
+  app
+    ? html`${since(app.atMs)}${remove('app', t('twoFactor.app'))}`
+    : html`<p>${t('twoFactor.appOff')}</p><p><a href="${frame.root}account/app">${t('twoFactor.setUpApp')}</a></p>`
+}
+<h2>${t('twoFactor.passkeys')}</h2>
+<p>${t('twoFactor.passkeysLead')}</p>
+<ul>${passkeys.map(({ atMs }, i) => html`<li>${since(atMs)}${remove(String(i), `${t('twoFactor.passkeys')} ${i + 1}`)}</li>`)}</ul>
+${passkeyForm(frame, formToken, question, t('twoFactor.addPasskey'))}
+${
+  app === null && passkeys.length === 0
+    ? null
+    : html`<h2>${t('twoFactor.recoveryTitle')}</h2>
+<p>${t('twoFactor.recoveryLeft', { count: recovery.length })}</p>
+<form method="post" action="${frame.root}account/recovery">${tokenField(formToken)}<button type="submit" class="quiet">${t('twoFactor.newRecovery')}</button></form>`
+}
+${ways(frame, formToken)}`,
+  );
+}
+
+/** `picture`: of the QR code, a data address. */
+export function appPage(
+  frame: Frame,
+  { secret, picture }: { readonly secret: string; readonly picture: string },
+  formToken: string,
+  isWrong: boolean,
+): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    frame,
+    t('twoFactor.setUpApp'),
+    html`${isWrong ? alertBox(t('twoFactor.appWrong')) : null}
+<p>${t('twoFactor.scanLead')}</p>
+<p><img src="${picture}" width="240" height="240" alt="${t('twoFactor.qrCode')}"></p>
+<p>${t('twoFactor.typedKey')}: <code>${(secret.match(/.{4}/g) ?? []).join(' ')}</code></p>
+<form method="post" action="${frame.root}account/app" class="stack">
+${tokenField(formToken)}
+<label for="code">${t('twoFactor.appCode')}</label>
+<input id="code" name="code" type="text" inputmode="numeric" autocomplete="one-time-code" maxlength="12" required>
+<button type="submit">${t('twoFactor.finish')}</button>
+</form>
+${ways(frame, formToken)}`,
+  );
+}
+
+export function recoveryPage(frame: Frame, codes: readonly string[]): string {
+  const t = webmailTexts(frame.language);
+  return page(
+    { ...frame, here: null },
+    t('twoFactor.recoveryTitle'),
+    html`<p>${t('twoFactor.recoveryShown')}</p>
+<ul>${codes.map((code) => html`<li><code>${code}</code></li>`)}</ul>
+<p><a href="${frame.root}account/second">${t('twoFactor.recoverySaved')}</a></p>`,
+  );
+}
+
+/** A form that the script fills with what the browser says of a passkey (node/partners/webmail/assets/passkey.js). */
+export interface PasskeyQuestion {
+  readonly act: 'make' | 'use';
+  readonly challenge: string;
+  readonly rpId: string;
+  /** Ids of those that there are. */
+  readonly known: readonly string[];
+  /** The partner's address; an id that says nothing of it. */
+  readonly account: string;
+  readonly user: string;
+}
+
+function passkeyForm(
+  { language, root, look }: Frame,
+  formToken: string,
+  { act, challenge, rpId, known, account, user }: PasskeyQuestion,
+  button: string,
+): Html {
+  const t = webmailTexts(language);
+  const action = act === 'use' ? 'second' : 'account/passkey';
+  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${known.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${look.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
+${tokenField(formToken)}
+<input type="hidden" name="passkey" value="">
+<button type="submit">${button}</button>
+<p role="status"></p>
+</form>
+<noscript><p class="hint">${t('twoFactor.needsScript')}</p></noscript>
+<script src="${root}passkey.js" defer></script>`;
+}

@@ -1,0 +1,246 @@
+/**
+ * Writing in a mailbox: answers, new messages, what is passed on. It is sealed here, while it comes in; the webmail server takes the
+ * sealed files (compose/submissions.ts).
+ */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { addressKey } from '#domain/formats/address/address.ts';
+import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
+import { readFields, takeUpload } from '#node/partners/page-kit/upload.ts';
+import {
+  beginForm,
+  EMPTY_FORM,
+  readForm,
+  sentHeader,
+  type WrittenForm,
+} from '#node/partners/webmail/compose/compose-form.ts';
+import { type Writing, writingOf } from '#node/partners/webmail/compose/composer.ts';
+import { isOfDomains, othersIn } from '#node/partners/webmail/compose/contacts.ts';
+import { NO_DRAFT, newUploadId, placeIn } from '#node/partners/webmail/compose/drafts.ts';
+import type { AboutLetter } from '#node/partners/webmail/compose/original-message.ts';
+import { draftsPage, otherAccountPage, sentPage } from '#node/partners/webmail/pages/compose-pages.ts';
+import { noLetterPage } from '#node/partners/webmail/pages/message-pages.ts';
+import { derivedId } from '#node/storage/spool/spool-id.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
+import { languageOf, type WritingPages, writingPages } from './compose-view.ts';
+import type { Session } from './session.ts';
+import { formOf, waitingNames } from './session.ts';
+
+const UPLOADS_MAX = 10; // At the same time, in one session; some MB of memory each.
+
+export function serveWriting(root: FastifyInstance, session: Session): void {
+  const { start, parent } = session;
+  const { shared } = start;
+  const pages = writingPages(session);
+  /** The address is known when somebody has signed in. */
+  const own = () => ({ address: start.address, domains: shared.domains });
+  const isOurs = (one: string): boolean => isOfDomains(one, shared.domains);
+  const writing = (): Writing => writingOf(session);
+  let uploads = 0;
+
+  /** Before anything is read: a text that cannot be taken is given back. */
+  async function isReady(sizeBytes: number): Promise<boolean> {
+    try {
+      await writing().files();
+      return await parent.call<boolean>('hasRoom', { sizeBytes });
+    } catch {
+      return false;
+    }
+  }
+
+  async function take(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+    const asked = readForm(new URL(request.url, 'http://webmail').searchParams) ?? EMPTY_FORM;
+    const letter = await pages.about(request, asked);
+    try {
+      if (asked.kind === 'forward' && letter === null) {
+        const fields = await readFields(request.raw, request.headers);
+        const form = { ...(readForm(fields) ?? EMPTY_FORM), kind: 'new' as const, about: '' };
+        const told = webmailTexts(languageOf(request))('compose.originalGone');
+        return pages.show(request, reply, 422, { form, draft: placeIn(fields), about: null, told });
+      }
+      return await takeMail(request, reply, asked, letter);
+    } finally {
+      letter?.close();
+    }
+  }
+
+  async function takeMail(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    { kind, about: name }: WrittenForm,
+    letter: AboutLetter | null,
+  ): Promise<FastifyReply> {
+    const known = [
+      ...(await pages.people()).map((person) => person.address),
+      ...(letter
+        ? [letter.header.writer, ...letter.replyTo, ...othersIn(letter.header, own())].filter(isOurs)
+        : []),
+    ].map(addressKey);
+    const isKnown = (one: string): boolean => known.includes(addressKey(one));
+    const { address } = start;
+    let sent = EMPTY_FORM;
+    const upload = newUploadId();
+    const { files, drafts, taken } = writing();
+    const uploaded = await takeUpload(request.raw, request.headers, {
+      file: (await files()).mail(
+        upload,
+        () => ({ v: 1, recipients: [...sent.to, ...sent.cc], peerAddress: start.peer }),
+        (sizeBytes, count) => sentHeader(sent, address, sizeBytes, count + (letter?.enclosed.length ?? 0)),
+      ),
+      limits: pages.limits,
+      formToken: pages.formToken(),
+      fieldsFirst: true,
+      enclosed: letter?.enclosed ?? [],
+      mayBeEmpty: kind === 'forward',
+      head(fields) {
+        const form = readForm(fields);
+        if (!form || ![...form.to, ...form.cc].every(isKnown) || form.to.length === 0) return 'noRecipient';
+        sent = form;
+        return {
+          ...{ from: address, to: form.to, cc: form.cc, subject: form.subject, atMs: Date.now() },
+          inReplyTo: kind === 'forward' ? '' : (letter?.header.messageId ?? ''),
+          references: letter?.references ?? '',
+          quoted: letter?.quoted ?? '',
+        };
+      },
+    });
+    const { fields, message } = uploaded;
+    const draft = placeIn(fields);
+    const again = (problem: FormProblem, status: number, submission?: string): Promise<FastifyReply> => {
+      const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
+      const told = pages.problem(request, problem);
+      return pages.show(request, reply, status, {
+        ...{ form, draft, about: letter, told },
+        ...(submission !== undefined && { submission }),
+      });
+    };
+    if (uploaded.kind === 'refused') {
+      const { problem } = uploaded;
+      if (problem !== 'otherLetter') return again(problem, problem === 'unavailableText' ? 503 : 422);
+      const page = otherAccountPage(session.frame(request, null), message);
+      return sendPage(reply, 422, page);
+    }
+    const { submission, content } = uploaded;
+    const { message: _, ...facts } = sent;
+    const id = derivedId(submission, JSON.stringify([address.toLowerCase(), submission, content, facts]));
+    try {
+      if (await parent.call<boolean>('send', { id, upload })) taken.add(id);
+    } catch {
+      return again('unavailableText', 503, submission);
+    }
+    // It is on its way: what only tidies up does not make it a failure.
+    if (kind === 'answer' || kind === 'all')
+      await parent.call('mark', { name, what: 'answered' }).catch(() => {});
+    await drafts.remove(draft.name).catch(() => {});
+    return reply.redirect(`./written/${id}/sent`, 303);
+  }
+
+  root.register(async (app) => {
+    app.addContentTypeParser('multipart/form-data', (_request, _body, done) => done(null));
+
+    // From the page of a letter.
+    app.get<{ Params: { name: string }; Querystring: { all?: string } }>(
+      '/letters/:name/answer',
+      async ({ params, query }, reply) =>
+        reply.redirect(`../../write?kind=${query.all ? 'all' : 'answer'}&about=${params.name}`, 303),
+    );
+    app.get<{ Params: { name: string } }>('/letters/:name/forward', async ({ params }, reply) =>
+      reply.redirect(`../../write?kind=forward&about=${params.name}`, 303),
+    );
+
+    app.get('/write', async (request, reply) => {
+      const asked = new URL(request.url, 'http://webmail').searchParams;
+      const draft = asked.get('draft');
+      const found = draft === null ? null : await writing().drafts.read(draft);
+      if (draft !== null && !found) return reply.redirect('./drafts', 303); // Sent, or deleted.
+      const form = found?.form ?? readForm(asked) ?? EMPTY_FORM;
+      const letter = await pages.about(request, form);
+      try {
+        const isBegun = found !== null || form.kind === 'new';
+        if (!letter && !isBegun) return sendPage(reply, 404, noLetterPage(session.frame(request, null)));
+        const shown =
+          letter && !found && form.kind !== 'new'
+            ? beginForm(form.kind, form.about, letter.header, own(), letter.replyTo)
+            : form;
+        return await pages.show(request, reply, 200, {
+          form: shown,
+          draft: found?.place ?? NO_DRAFT,
+          about: letter,
+        });
+      } finally {
+        letter?.close();
+      }
+    });
+
+    app.post('/write', async (request, reply) => {
+      const sizeBytes = Number(request.headers['content-length'] ?? 0);
+      const isPossible = uploads < UPLOADS_MAX && (await isReady(sizeBytes));
+      if (!isPossible) {
+        const fields = await readFields(request.raw, request.headers);
+        const told = pages.problem(request, 'unavailableText');
+        const form = readForm(fields) ?? EMPTY_FORM;
+        return pages.show(request, reply, 503, { form, draft: placeIn(fields), about: null, told });
+      }
+      uploads += 1;
+      try {
+        return await take(request, reply);
+      } finally {
+        uploads -= 1;
+      }
+    });
+
+    app.get<{ Params: { id: string } }>('/written/:id/sent', async (request, reply) => {
+      const { id } = request.params;
+      const letter = await session.mailbox().letter(`s.${id}`);
+      letter?.close();
+      const isTaken = writing().taken.has(id) || !(await waitingNames(parent)).includes(`s.${id}`);
+      const { to, cc } = letter?.header ?? { to: '', cc: '' };
+      const people = [to, cc].filter((some) => some !== '').join(', ');
+      const page = sentPage(session.frame(request, null), { people, isTaken }, session.formToken);
+      return sendPage(reply, 200, page);
+    });
+
+    serveDrafts(app, session, pages);
+  });
+}
+
+/** `app` hands over forms with files unread. */
+function serveDrafts(app: FastifyInstance, session: Session, pages: WritingPages): void {
+  const writing = (): Writing => writingOf(session);
+
+  /** The script asks for JSON; without one it is a button. */
+  app.post('/draft', async (request, reply) => {
+    const fields = await readFields(request.raw, request.headers);
+    const form = readForm(fields);
+    if (!form || fields.get('token') !== pages.formToken()) {
+      const page = otherAccountPage(session.frame(request, null), fields.get('message') ?? '');
+      return sendPage(reply, 422, page);
+    }
+    const draft = placeIn(fields);
+    try {
+      const { place, isApart } = await writing().drafts.keep(draft, form);
+      if (request.headers.accept === 'application/json') return { ...place, isApart };
+      const t = webmailTexts(languageOf(request));
+      const done = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
+      const letter = await pages.about(request, form);
+      const shown = await pages.show(request, reply, 200, { form, draft: place, about: letter, done });
+      letter?.close();
+      return shown;
+    } catch {
+      // A full disk, or a server that ends: the text is still there.
+      const told = pages.problem(request, 'unavailableText');
+      return pages.show(request, reply, 503, { form, draft, about: null, told });
+    }
+  });
+
+  app.get('/drafts', async (request, reply) => {
+    const list = await writing().drafts.list();
+    return sendPage(reply, 200, draftsPage(session.frame(request, null), list, session.formToken));
+  });
+
+  app.post('/drafts', async (request, reply) => {
+    const fields = formOf(request, session);
+    if (fields) await writing().drafts.remove(fields.get('draft') ?? '');
+    return reply.redirect('./drafts', 303);
+  });
+}

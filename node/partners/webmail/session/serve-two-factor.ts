@@ -1,0 +1,219 @@
+/** Setting up an authenticator app, passkeys and recovery codes, and taking them off. */
+
+import { randomBytes, randomInt, timingSafeEqual } from 'node:crypto';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { Language } from '#domain/kernel/language.ts';
+import { sendPage } from '#node/partners/page-kit/http.ts';
+import {
+  afterCode,
+  hasSecondFactor,
+  NO_SECOND_FACTOR,
+  type SecondFactor,
+} from '#node/partners/webmail/mailbox/second-factor.ts';
+import {
+  appPage,
+  recoveryPage,
+  type SecondStep,
+  secondFactorPage,
+  secondStepPage,
+} from '#node/partners/webmail/pages/two-factor-pages.ts';
+import { CODE_MINUTES } from '#node/partners/webmail/protocol/notes.ts';
+import { newPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
+import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
+import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
+import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
+import { formOf, type Session } from './session.ts';
+
+/** The second step of a sign-in: what the partner has set up, or a code by mail where the organisation asks for one. */
+const TRIES_MAX = 4; // Then the password is asked for again, and its lock-out counts.
+const MAIL_CODE_DIGITS = 8;
+
+export interface Step {
+  /** Both were right. */
+  enter(): Promise<void>;
+  readonly next: () => string;
+  readonly language: () => Language;
+}
+
+export function serveSecondStep(app: FastifyInstance, session: Session, step: Step): void {
+  const { parent, formToken, start } = session;
+  const challenge = randomBytes(32).toString('base64url');
+  let tries = 0;
+  let isEntered = false;
+  let mailed: { readonly code: string; readonly atMs: number; readonly isAway: boolean } | null = null;
+
+  async function mailCode(): Promise<NonNullable<typeof mailed>> {
+    if (mailed) return mailed;
+    const code = String(randomInt(10 ** MAIL_CODE_DIGITS)).padStart(MAIL_CODE_DIGITS, '0');
+    const isNear = await parent.call<boolean>('mailCode', { code, language: step.language() });
+    mailed = { code, atMs: Date.now(), isAway: !isNear };
+    return mailed;
+  }
+
+  async function show(request: FastifyRequest, reply: FastifyReply, isWrong: boolean): Promise<FastifyReply> {
+    const factor = session.second();
+    const code: SecondStep['code'] = hasSecondFactor(factor)
+      ? factor.app
+        ? 'app'
+        : 'recovery'
+      : (await mailCode()).isAway
+        ? 'mailAway'
+        : 'mail';
+    const known = factor.passkeys.map(({ id }) => id);
+    const { rpId } = placeOf(start.shared.url);
+    const passkey =
+      known.length === 0 ? null : { act: 'use' as const, challenge, rpId, known, account: '', user: '' };
+    const page = secondStepPage(session.frame(request, 'second'), { formToken, code, passkey, isWrong });
+    return sendPage(reply, isWrong ? 403 : 200, page);
+  }
+
+  /** The factor as it is then; null: wrong. */
+  function proven(form: URLSearchParams): SecondFactor | null {
+    const factor = session.second();
+    const code = form.get('code') ?? '';
+    const passkey = form.get('passkey') ?? '';
+    if (!hasSecondFactor(factor)) return isMailed(code) ? factor : null;
+    if (passkey === '') return afterCode(factor, code, Date.now() + start.clockLateMs);
+    return signingPasskey(passkey, factor.passkeys, challenge, placeOf(start.shared.url)) && factor;
+  }
+
+  function isMailed(typed: string): boolean {
+    const given = Buffer.from(typed.replace(/[\s-]/g, ''));
+    if (!mailed || Date.now() - mailed.atMs > CODE_MINUTES * 60_000 || given.length !== MAIL_CODE_DIGITS)
+      return false;
+    return timingSafeEqual(given, Buffer.from(mailed.code));
+  }
+
+  app.get('/second', (request, reply) =>
+    isEntered ? reply.redirect(`./${step.next()}`, 303) : show(request, reply, false),
+  );
+
+  app.post('/second', async (request, reply) => {
+    const form = formOf(request, session);
+    if (!form) return reply.code(403).send();
+    if (isEntered) return reply.redirect(`./${step.next()}`, 303);
+    // Counted before it is looked at, so that many at once gain nothing.
+    tries += 1;
+    if (tries > TRIES_MAX) return reply.code(403).send();
+    const factor = proven(form);
+    if (factor !== null) {
+      isEntered = true;
+      if (factor !== session.second()) await session.setSecond(factor);
+      await step.enter();
+      return reply.redirect(`./${step.next()}`, 303);
+    }
+    await parent.call('wrongCode', {});
+    if (tries < TRIES_MAX) return show(request, reply, true);
+    session.endAfter(reply);
+    return reply.redirect('./too-many-codes', 303);
+  });
+}
+
+const PASSKEYS_MAX = 10;
+
+export function serveSecondFactor(app: FastifyInstance, session: Session): void {
+  const { formToken, start } = session;
+  /** The same while the page is open, so that a wrong digit does not mean another picture. */
+  const secret = newTotpSecret();
+  let challenge = randomBytes(32).toString('base64url');
+
+  function show(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    trouble: Parameters<typeof secondFactorPage>[4],
+  ): FastifyReply {
+    const factor = session.second();
+    const question = {
+      ...{
+        act: 'make' as const,
+        challenge,
+        rpId: placeOf(start.shared.url).rpId,
+        account: session.start.address,
+      },
+      known: factor.passkeys.map(({ id }) => id),
+      user: start.publicKey,
+    };
+    const page = secondFactorPage(
+      session.frame(request, 'account/second'),
+      factor,
+      question,
+      formToken,
+      trouble,
+    );
+    return sendPage(reply, trouble ? 403 : 200, page);
+  }
+
+  /** The first one comes with recovery codes. */
+  async function keep(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    factor: SecondFactor,
+  ): Promise<FastifyReply> {
+    if (hasSecondFactor(session.second())) {
+      await session.setSecond(factor);
+      return reply.redirect('./second', 303);
+    }
+    const { codes, digests } = newRecoveryCodes();
+    await session.setSecond({ ...factor, recovery: digests });
+    return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
+  }
+
+  async function showApp(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    isWrong: boolean,
+  ): Promise<FastifyReply> {
+    const frame = session.frame(request, 'account/app');
+    const issuer = frame.look.organisation || placeOf(start.shared.url).rpId;
+    const picture = await qrCodeImage(totpUri(secret, issuer, session.start.address));
+    return sendPage(reply, isWrong ? 422 : 200, appPage(frame, { secret, picture }, formToken, isWrong));
+  }
+
+  app.get('/account/second', async (request, reply) => show(request, reply, null));
+  app.get('/account/app', (request, reply) => showApp(request, reply, false));
+
+  app.post('/account/app', async (request, reply) => {
+    const form = formOf(request, session);
+    if (!form) return reply.code(403).send();
+    const factor = session.second();
+    if (factor.app) return reply.redirect('./second', 303);
+    const atMs = Date.now() + start.clockLateMs;
+    const usedStep = totpStepOf(secret, form.get('code') ?? '', 0, atMs);
+    if (usedStep === null) return showApp(request, reply, true);
+    return keep(request, reply, { ...factor, app: { secret, atMs, usedStep } });
+  });
+
+  app.post('/account/passkey', async (request, reply) => {
+    const form = formOf(request, session);
+    if (!form) return reply.code(403).send();
+    const factor = session.second();
+    const made = newPasskey(form.get('passkey') ?? '', challenge, placeOf(start.shared.url), Date.now());
+    challenge = randomBytes(32).toString('base64url');
+    const isNew =
+      made && factor.passkeys.length < PASSKEYS_MAX && !factor.passkeys.some(({ id }) => id === made.id);
+    if (!isNew) return show(request, reply, 'passkey');
+    return keep(request, reply, { ...factor, passkeys: [...factor.passkeys, made] });
+  });
+
+  app.post('/account/recovery', async (request, reply) => {
+    if (!formOf(request, session) || !hasSecondFactor(session.second())) return reply.code(403).send();
+    const { codes, digests } = newRecoveryCodes();
+    await session.setSecond({ ...session.second(), recovery: digests });
+    return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
+  });
+
+  app.post('/account/remove', async (request, reply) => {
+    const form = formOf(request, session);
+    if (!form || !(await session.isPassword(form.get('password') ?? '')))
+      return show(request, reply, 'password');
+    const what = form.get('what');
+    const before = session.second();
+    const left: SecondFactor = {
+      ...before,
+      app: what === 'app' ? null : before.app,
+      passkeys: before.passkeys.filter((_, i) => String(i) !== what),
+    };
+    await session.setSecond(hasSecondFactor(left) ? left : NO_SECOND_FACTOR);
+    return reply.redirect('./second', 303);
+  });
+}

@@ -1,0 +1,43 @@
+/** Which answers to a notice take a letter back: those that say so at their beginning. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { asksToTakeBack } from '#domain/partners/pdf/recall-request.ts';
+
+describe('an answer takes a letter back', () => {
+  for (const text of [
+    'take back',
+    'Take back, please!',
+    '\r\n\r\n“Zurückholen”\r\n\r\n> …',
+    'TERUGHALEN',
+    'Please take back this message, wrong recipient!',
+    'Hi,\r\n\r\nplease take it back',
+    'Recall',
+    'Good morning,\r\n\r\ncould you please take this back?',
+    'URGENT: I need to recall this',
+    'Bitte die Nachricht zurückholen',
+    'Diese E-Mail bitte zurückrufen',
+    'Graag dit bericht terughalen',
+    'Bitte zurückholen',
+    'Merci de reprendre ce message',
+    ' « reprendre »',
+  ])
+    it(`by ${JSON.stringify(text)}`, () => assert.ok(asksToTakeBack(text, false)));
+  it('in HTML', () => {
+    const html =
+      '<html><head><style>p{margin:0}</style></head><body><p>Zur&uuml;ckholen</p><p>Alice</p></body>';
+    assert.ok(asksToTakeBack(html, true));
+  });
+  for (const text of [
+    'Thank you!',
+    'Please do not take back',
+    'Bitte nicht zurückholen',
+    'Recalling our talk',
+    'Could you not recall it',
+    'Die Nachricht bitte nicht zurückholen',
+    'Email recall is a fine thing',
+    'Reprendrez-vous ?',
+    '',
+    '> take back',
+  ])
+    it(`not by ${JSON.stringify(text)}`, () => assert.ok(!asksToTakeBack(text, false)));
+});

@@ -1,0 +1,38 @@
+/** Whose a mail is that was written in webmail, by what its readers see. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { isWrittenBy } from '#domain/partners/webmail/submission.ts';
+import { AnswerMail } from '#node/partners/page-kit/message-builder.ts';
+
+const writtenBy = (from: string) =>
+  octetsOf(
+    new AnswerMail('b').begin(
+      {
+        from,
+        to: ['anna@example.org'],
+        cc: [],
+        subject: 'Re',
+        atMs: 0,
+        inReplyTo: '',
+        references: '',
+        quoted: '',
+      },
+      'Text.',
+    ),
+  );
+
+it('a mail of a partner is by whom its mailbox belongs to, and by nobody else', () => {
+  const people = [
+    'mia@client.example',
+    'jörg.müller@client.example',
+    '"a b"@client.example',
+    `${'l'.repeat(64)}@${'d'.repeat(60)}.example`,
+  ];
+  for (const address of people) assert.ok(isWrittenBy(writtenBy(address), address), address);
+  assert.ok(isWrittenBy(writtenBy('MIA@Client.example'), 'mia@client.example'), 'as she has typed it');
+  assert.ok(!isWrittenBy(writtenBy('chief@example.org'), 'mia@client.example'));
+  assert.ok(!isWrittenBy(writtenBy('mia@client.example>, <chief@example.org'), 'mia@client.example'));
+  const two = 'From: <mia@client.example>\r\nFrom: <chief@example.org>\r\n\r\n';
+  assert.ok(!isWrittenBy(octetsOf(Buffer.from(two)), 'mia@client.example'));
+});

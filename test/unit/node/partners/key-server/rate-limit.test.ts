@@ -1,0 +1,89 @@
+/** Who may ask how often, and that an answer without a key tells nothing, by a clock of the test's own. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { type LookUp, lookUps } from '#node/partners/key-server/lookup/rate-limit.ts';
+
+const found = async (): Promise<string> => 'key';
+const none = async (): Promise<null> => null;
+
+/** `tookMs`: what a question takes inside. */
+function asked(): { lookUp: LookUp; clock: { ms: number }; waited: number[] } {
+  const clock = { ms: 0 };
+  const waited: number[] = [];
+  const wait = async (ms: number): Promise<void> => {
+    waited.push(ms);
+  };
+  return { lookUp: lookUps(() => {}, { nowMs: () => clock.ms, wait }), clock, waited };
+}
+
+async function kinds(
+  lookUp: LookUp,
+  count: number,
+  question: () => Promise<string | null>,
+  client = '192.0.2.1',
+) {
+  const answers = await Promise.all(Array.from({ length: count }, () => lookUp(client, question)));
+  const counted: Record<string, number> = {};
+  for (const { kind } of answers) counted[kind] = (counted[kind] ?? 0) + 1;
+  return counted;
+}
+
+describe('a question for a key', () => {
+  it('is answered for a partner who writes to many', async () => {
+    const { lookUp } = asked();
+    assert.deepEqual(await kinds(lookUp, 90, found), { found: 90 });
+    assert.deepEqual(await kinds(lookUp, 90, found), { found: 90 });
+  });
+
+  it('is refused to who guesses, whether there would be a key or not', async () => {
+    const { lookUp, clock } = asked();
+    assert.deepEqual(await kinds(lookUp, 300, none), { nothing: 100, 'too-many': 200 });
+    assert.deepEqual(await lookUp('192.0.2.1', found), { kind: 'too-many', waitMs: 60_000 });
+    assert.deepEqual(await kinds(lookUp, 1, none, '192.0.2.2'), { nothing: 1 });
+    clock.ms += 60_000;
+    assert.deepEqual(await kinds(lookUp, 2, none), { nothing: 1, 'too-many': 1 });
+  });
+
+  it('for what somebody of ours does not have costs no guess, and tells as little', async () => {
+    const { lookUp, waited } = asked();
+    const person = async () => ({ openPgp: null });
+    for (let i = 0; i < 200; i++) {
+      const answer = await lookUp('192.0.2.1', person, ({ openPgp }) => openPgp);
+      assert.deepEqual(answer, { kind: 'nothing' });
+    }
+    assert.deepEqual(waited, Array(200).fill(50));
+    assert.deepEqual(await kinds(lookUp, 1, none), { nothing: 1 });
+  });
+
+  it('counts for a whole network of IPv6, which one asker has', async () => {
+    const { lookUp } = asked();
+    assert.deepEqual(await kinds(lookUp, 100, none, '2001:db8:1:2::1'), { nothing: 100 });
+    assert.deepEqual(await kinds(lookUp, 1, none, '2001:db8:1:2::2'), { 'too-many': 1 });
+  });
+
+  it('is refused when all together ask too much, until the next moment', async () => {
+    const { lookUp, clock } = asked();
+    for (let client = 0; client < 20; client++) await kinds(lookUp, 50, found, `192.0.2.${client}`);
+    assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'too-many', waitMs: 10 });
+    clock.ms += 10;
+    assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'found', value: 'key' });
+  });
+
+  it('without an answer ends at the same moment, whatever it took', async () => {
+    const { lookUp, clock, waited } = asked();
+    for (const tookMs of [0, 3, 49, 50, 72]) {
+      await lookUp('192.0.2.1', async () => {
+        clock.ms += tookMs;
+        return null;
+      });
+    }
+    assert.deepEqual(waited, [50, 47, 1, 50, 28]);
+  });
+
+  it('that the inside does not answer is told as that, and costs no guess', async () => {
+    const { lookUp } = asked();
+    const away = async (): Promise<null> => Promise.reject(new Error('away'));
+    assert.deepEqual(await kinds(lookUp, 100, away), { unavailable: 100 });
+    assert.deepEqual(await kinds(lookUp, 100, none), { nothing: 100 });
+  });
+});

@@ -1,0 +1,212 @@
+/**
+ * To whom a partner writes, what is quoted, and what becomes of the same form or draft in two places.
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { pino } from 'pino';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import { beginForm, draftOctets, readDraft, readForm } from '#node/partners/webmail/compose/compose-form.ts';
+import { knownPeople, othersIn } from '#node/partners/webmail/compose/contacts.ts';
+import { htmlText } from '#node/partners/webmail/compose/html-to-text.ts';
+import { quotedText } from '#node/partners/webmail/compose/original-message.ts';
+import { ownKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
+import { writtenTaker } from '#node/partners/webmail/compose/submissions.ts';
+import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { openPostBox, type PostBox } from '#node/partners/webmail/store/outbox.ts';
+
+const domains = ['example.org', 'law.example'];
+const own = { address: 'mia@client.example', domains };
+const header: LetterHeader = {
+  v: 1,
+  from: 'Alice Example <alice@example.org>',
+  to: 'mia@client.example, Bob <bob@example.org>, carol@other.example',
+  cc: 'Dora <Dora@law.example>, alice@example.org',
+  subject: 'The contract',
+  atMs: 1_770_000_000_000,
+  sizeBytes: 1000,
+  files: 0,
+  writer: 'alice@example.org',
+  messageId: '<1@example.org>',
+};
+
+describe('whom a partner writes to', () => {
+  it('are those of the organisation who have written to her, by name, each once', () => {
+    const headers = [
+      { ...header, from: 'alice@example.org' },
+      header,
+      { ...header, from: 'Eve <eve@elsewhere.example>', writer: 'eve@elsewhere.example' },
+      { ...header, from: 'Somebody else <chief@example.org>', writer: 'bob@example.org' },
+    ];
+    assert.deepEqual(knownPeople(headers, domains), [
+      { address: 'alice@example.org', name: 'Alice Example' },
+      { address: 'bob@example.org', name: '' },
+    ]);
+  });
+
+  it('are, in an answer to all, the other readers of the organisation', () => {
+    assert.deepEqual(othersIn(header, own), ['bob@example.org', 'Dora@law.example']);
+    const form = beginForm('all', 'm.1', header, own);
+    assert.deepEqual([form.to, form.cc], [['alice@example.org'], ['bob@example.org', 'Dora@law.example']]);
+    assert.deepEqual([beginForm('answer', 'm.1', header, own).cc, form.subject], [[], 'Re: The contract']);
+    assert.deepEqual(beginForm('forward', 'm.1', header, own).to, []);
+  });
+
+  it('are those whom Reply-To names, of the organisation only', () => {
+    const office = ['Bob@example.org', 'eve@elsewhere.example'];
+    const all = beginForm('all', 'm.1', header, own, office);
+    assert.deepEqual([all.to, all.cc], [['Bob@example.org'], ['Dora@law.example']]);
+    assert.deepEqual(beginForm('answer', 'm.1', header, own, office.slice(1)).to, ['alice@example.org']);
+  });
+
+  it('are read from the form, and from a draft of it', () => {
+    const fields = new URLSearchParams([
+      ['kind', 'answer'],
+      ['about', 'm.1'],
+      ['to', 'a@example.org'],
+      ['to', 'b@example.org'],
+      ['cc', 'b@example.org'],
+      ['subject', 'Re: x'],
+      ['message', 'Grüße'],
+    ]);
+    const form = readForm(fields) ?? assert.fail();
+    assert.deepEqual([form.to, form.cc], [['a@example.org', 'b@example.org'], []]);
+    assert.deepEqual(readDraft(draftOctets(form)), form);
+    assert.equal(readForm(new URLSearchParams({ about: '../../etc/passwd' })), null);
+  });
+});
+
+describe('quoted text', () => {
+  const letter = { from: 'Alice', to: 'Mia', subject: 'S', date: '3 May', text: 'One\r\n\r\n> old\r\n' };
+  it('stands below an answer as mail programs write it', () => {
+    assert.equal(quotedText('en', false, letter), '\n\nOn 3 May, Alice wrote:\n> One\n>\n>> old\n');
+  });
+  it('stands whole in a mail that passes it on', () => {
+    assert.match(
+      quotedText('de', true, letter),
+      /Weitergeleitete Nachricht[\s\S]*Von: Alice\nAn: Mia[\s\S]*One\n\n> old\n$/,
+    );
+  });
+});
+
+describe('HTML as the text of a quote', () => {
+  it('has the lines that Outlook shows, without its markup', () => {
+    const html = `<html xmlns:v="urn:v"><head><title>x</title><!--[if mso]><xml>y</xml><![endif]-->
+      <style><!-- p.MsoNormal {margin:0cm} --></style></head><body><div class=WordSection1>
+      <p class=MsoNormal>Dear Ms L&oacute;pez,<o:p></o:p></p><p class=MsoNormal><o:p>&nbsp;</o:p></p>
+      <p class=MsoNormal>please
+      <b>sign</b>. <span style='font-family:Wingdings'>J</span></p><p class=MsoNormal>Sarah</p></div></body></html>`;
+    assert.match(htmlText(html).text, /^Dear Ms López,\n\nplease sign\. [☺🙂]\ufe0f?\nSarah$/u);
+  });
+  it('keeps lists, rows, quote levels, link targets and deletions', () => {
+    const cases = {
+      '<div>a</div><div><br></div><div>b<br>c</div>': 'a\n\nb\nc',
+      '<ol start=2><li><p>a</p></li><li>b</li></ol><ul><li>c</ul>': '2. a\n\n3. b\n* c',
+      '<table><tr><th>Rent</th> <td>900</td></tr><tr><td>Fee<td>7</table>': 'Rent | 900\nFee | 7',
+      'Yes<blockquote>Sure?<blockquote>No</blockquote></blockquote>Kim': 'Yes\n\n> Sure?\n>\n>> No\n\nKim',
+      '<a href="https://x.example/a">here</a>, <a href="mailto:k@x.example">k@x.example</a>':
+        'here <https://x.example/a>, k@x.example',
+      'Pay <span style="text-decoration:line-through">900</span> 700': 'Pay ~~900~~ 700',
+      '<pre>a  b\n c</pre>': 'a  b\n c',
+      '<div style="display:none">teaser</div><script>x()</script><img src=cid:1 alt=Logo> 1 &lt; 2':
+        '[Logo] 1 < 2',
+    };
+    for (const [html, text] of Object.entries(cases)) assert.equal(htmlText(html).text, text);
+  });
+});
+
+describe('a certificate or key of the partner', () => {
+  const pem = (label: string, der: Uint8Array): Buffer =>
+    Buffer.from(`-----BEGIN ${label}-----\n${Buffer.from(der).toString('base64')}\n-----END ${label}-----\n`);
+  const read = (octets: Uint8Array) => ownKeyProblem(octets, own.address, Date.now());
+
+  it('is refused with a private key in the file, however it is saved', async () => {
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const der = privateKey.export({ type: 'pkcs8', format: 'der' });
+    const openPgp = Buffer.from([0xc5, 0x02, 0x04, 0x00]);
+    const pfx = Buffer.from([0x30, 0x05, 0x02, 0x01, 0x03, 0x30, 0x00]);
+    for (const file of [der, pem('PRIVATE KEY', der), openPgp, pfx])
+      assert.equal(await read(file), 'private');
+  });
+
+  it('is told from any other file', async () => {
+    for (const file of ['', 'a letter', '<html>', pem('CERTIFICATE', Buffer.from('no certificate'))])
+      assert.equal(await read(Buffer.from(file)), 'unknown');
+  });
+});
+
+describe('what a session has sealed', () => {
+  const mailbox = 'ab'.repeat(16);
+  const id = '01JD8Z3V4YQ6T5N2K7M9P0R1S2';
+  let root: string;
+  let session: string;
+  let store: MailboxStore;
+  let posts: PostBox;
+  let calls: ReturnType<ReturnType<typeof writtenTaker>>;
+
+  before(async () => {
+    root = mkdtempSync(join(tmpdir(), 'sealgate-writing-'));
+    session = join(root, 'session');
+    for (const to of ['post', 'own']) mkdirSync(join(session, to, 'ready'), { recursive: true });
+    store = await MailboxStore.open(join(root, 'store'), 0);
+    posts = openPostBox(join(root, 'posts'));
+    const ports = {
+      store,
+      posts,
+      scratch: join(root, 'store', 'incoming'),
+      freeBytesMin: 0,
+      log: pino({ level: 'silent' }),
+    };
+    calls = writtenTaker(ports)({ mailbox, folder: session, keepDays: 90 });
+  });
+  after(async () => {
+    await store.close();
+    rmSync(root, { recursive: true });
+  });
+
+  let uploads = 0;
+  const uploaded = (text: string, to: readonly string[] = ['post', 'own']): string => {
+    uploads += 1;
+    const upload = `01JD8Z3V4YQ6T5N2K7M9P0R${String(uploads).padStart(3, '0')}`;
+    for (const one of to) writeFileSync(join(session, one, 'ready', `${upload}.sgf`), text);
+    return upload;
+  };
+
+  it('goes once, however often the same form is sent, and waits until a gateway has it', async () => {
+    const both = [calls.send({ id, upload: uploaded('x') }), calls.send({ id, upload: uploaded('x') })];
+    while (posts.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
+    assert.deepEqual(calls.waiting({}), [id]);
+    for (const { name } of posts.list()) posts.taken(name);
+    assert.deepEqual(await Promise.all(both), [true, true]);
+    assert.deepEqual(calls.waiting({}), []);
+    assert.equal((await store.items(mailbox)).length, 1);
+    assert.equal(await calls.send({ id, upload: uploaded('x') }), true);
+    assert.deepEqual(posts.list(), []);
+    assert.deepEqual(readdirSync(join(session, 'post', 'ready')), []);
+  });
+
+  it('is kept as a draft by the one who knew its last version', async () => {
+    const name = `d.${id}`;
+    const keep = (base: number): Promise<number | null> =>
+      calls.keepDraft({ name, base, upload: uploaded('draft', ['own']) });
+    assert.deepEqual(await Promise.all([keep(0), keep(0)]), [1, null]);
+    assert.equal(await keep(1), 2);
+    const row = (await store.item(mailbox, name)) ?? assert.fail();
+    await store.mergeItem(mailbox, { ...row, goneAtMs: 1 });
+    assert.equal(await keep(2), null, 'sent or removed meanwhile');
+  });
+
+  it('is a file of its own folder, and nothing else', async () => {
+    const link = '01JD8Z3V4YQ6T5N2K7M9P0RZZZ';
+    writeFileSync(join(root, 'foreign'), 'of somebody else');
+    for (const to of ['post', 'own'])
+      symlinkSync(join(root, 'foreign'), join(session, to, 'ready', `${link}.sgf`));
+    await assert.rejects(calls.send({ id: id.replace('S2', 'S3'), upload: link }));
+    await assert.rejects(calls.send({ id, upload: '../../../foreign' }));
+    await assert.rejects(calls.keepDraft({ name: 'm.1', base: 0, upload: uploaded('x', ['own']) }));
+  });
+});

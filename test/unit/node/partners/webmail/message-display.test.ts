@@ -1,0 +1,75 @@
+/** How letters are found, how files are named, how days are said. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { textLines } from '#domain/kernel/text/text-lines.ts';
+import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
+import { letterSearch } from '#node/partners/webmail/mailbox/search.ts';
+import { dayWords } from '#node/partners/webmail/mailbox/texts.ts';
+import { textHtml } from '#node/partners/webmail/pages/message-body.ts';
+
+const header: LetterHeader = {
+  ...{
+    v: 1,
+    from: 'Jörg Müller <jm@example.org>',
+    to: 'Mia <mia@client.example>',
+    cc: '',
+    atMs: 0,
+    sizeBytes: 1,
+  },
+  ...{ subject: 'Vertrag Hafenstraße', files: 1, fileNames: ['Grundriß.PDF'], writer: '', messageId: '' },
+};
+
+describe('a search', () => {
+  const finds = (words: string): boolean | undefined => letterSearch(words)?.(header);
+  it('finds words in any order, without case and accents', () => {
+    for (const words of ['muller', 'MÜLLER vertrag', 'hafenstrasse jorg', 'grundriss.pdf', 'mia@client'])
+      assert.equal(finds(words), true, words);
+  });
+  it('wants all of them', () => assert.equal(finds('müller rechnung'), false));
+  it('is none without words', () => assert.equal(letterSearch('  '), null));
+});
+
+describe('a file from a letter', () => {
+  const of = (name: string, type: string, isLookedAt = false) => fileHeaders({ name, type }, isLookedAt);
+  it('has its name for old and new browsers (RFC 6266)', () => {
+    assert.equal(
+      of('Übersicht "1".pdf', 'application/pdf')['content-disposition'],
+      `attachment; filename="Ubersicht _1_.pdf"; filename*=UTF-8''%C3%9Cbersicht%20%221%22.pdf`,
+    );
+  });
+  it('is never a page of ours', () => {
+    for (const type of ['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml']) {
+      const told = of('a.html', type, true);
+      assert.match(told['content-disposition'] ?? '', /^attachment/);
+      assert.match(told['content-security-policy'] ?? '', /sandbox/);
+    }
+  });
+  it('can be looked at when it is a picture or a PDF', () => {
+    assert.match(of('a.jpg', 'image/jpg', true)['content-disposition'] ?? '', /^inline/);
+    assert.equal(of('a.pdf', 'application/octet-stream', true)['content-type'], 'application/pdf');
+  });
+  it('has no type that breaks the answer', () =>
+    assert.equal(of('a', 'x/y\r\nset-cookie: a')['content-type'], 'application/octet-stream'));
+});
+
+describe('a day', () => {
+  const now = Date.UTC(2026, 11, 20, 12);
+  const said = (atMs: number): string => dayWords('en', atMs, now);
+  it('is said as people do', () => {
+    assert.equal(said(Date.UTC(2026, 11, 20, 9, 5)), '09:05');
+    assert.equal(said(Date.UTC(2026, 11, 19, 23)), 'yesterday');
+    assert.equal(said(Date.UTC(2026, 11, 17)), 'Thursday');
+    assert.equal(said(Date.UTC(2026, 2, 3)), '3 March');
+    assert.equal(said(Date.UTC(2025, 2, 3)), '3 March 2025');
+  });
+});
+
+describe('a plain text', () => {
+  const htmlOf = (text: string): string => textHtml(textLines(text, false, false)).text;
+  it('stays text, with quotations and links', () => {
+    const html = htmlOf('<b>See https://example.org/a?b=1&c=2.\n\n> earlier\n>> first');
+    assert.ok(html.includes('&lt;b&gt;See <a href="https://example.org/a?b=1&amp;c=2"'), html);
+    assert.equal(html.split('<blockquote>').length, 3);
+  });
+});

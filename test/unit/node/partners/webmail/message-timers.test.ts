@@ -1,0 +1,135 @@
+/** Letters whose time has come, on a real store: announced together, told of before they go, gone; and taken back. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import type { TakeBack } from '#node/partners/webmail/link/link-server.ts';
+import { type LetterClock, letterClock } from '#node/partners/webmail/message-timers.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { letterTaker } from '#node/partners/webmail/recall.ts';
+import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
+import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { NO_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
+import { recordOf } from '../../../../support/node/partners/webmail/store-folder.ts';
+
+const DAY_MS = 86_400_000;
+const MAILBOX = 'a'.repeat(32);
+
+describe('the clock of letters', () => {
+  let folder = '';
+  let store: MailboxStore;
+  let clock: LetterClock;
+  let takeBack: TakeBack;
+  let notes: Note[] = [];
+
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'sealgate-clock-'));
+    store = await MailboxStore.open(folder, 0);
+    notes = [];
+    const write = (note: Note): void => void notes.push(note);
+    clock = letterClock(store, write);
+    takeBack = letterTaker(store, write);
+  });
+  afterEach(async () => {
+    await store.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  async function keep(name: string, more: Partial<ItemRow> = {}): Promise<void> {
+    const item = { name, version: 1, atMs: 0, expiresAtMs: 90 * DAY_MS, ...more };
+    await store.keepItem(
+      MAILBOX,
+      item,
+      (async function* () {
+        yield Buffer.from(name);
+      })(),
+    );
+  }
+  const said = async (nowMs: number): Promise<string[]> => {
+    notes = [];
+    await clock.look(nowMs);
+    return notes.map((note) => ('item' in note ? `${note.note} ${note.item}` : note.note));
+  };
+
+  it('announces what is still unread, together and once', async () => {
+    await keep('m.one', { announceAtMs: 60, atMs: 1 });
+    await keep('m.two', { announceAtMs: 60, atMs: 2 });
+    await keep('m.read', { announceAtMs: 60, atMs: 3, readAtMs: 4 });
+    await keep('m.at-once');
+    assert.deepEqual(await said(59), []);
+    assert.deepEqual(await said(60), ['waiting m.two']);
+    assert.deepEqual(await said(61), []);
+    clock = letterClock(store, (note) => void notes.push(note));
+    assert.deepEqual(await said(62), [], 'after a restart');
+  });
+
+  it('tells of unread letters before they go, those of some days in one', async () => {
+    await keep('m.one');
+    await keep('m.next', { expiresAtMs: 92 * DAY_MS });
+    await keep('m.later', { expiresAtMs: 120 * DAY_MS });
+    await keep('m.read', { readAtMs: 5 });
+    assert.deepEqual(await said(82 * DAY_MS), []);
+    assert.deepEqual(await said(83 * DAY_MS), ['ending m.one']);
+    assert.deepEqual(await said(85 * DAY_MS), []);
+  });
+
+  it('removes what is over, and says what was never read', async () => {
+    await keep('m.one', { expiresAtMs: 100 });
+    await keep('m.read', { expiresAtMs: 100, readAtMs: 5 });
+    await keep('s.sent', { expiresAtMs: 100 });
+    const file = store.fileOf(MAILBOX, { name: 'm.one', version: 1 });
+    assert.ok(existsSync(file));
+    assert.deepEqual(await said(100), ['ended m.one']);
+    assert.deepEqual(await store.items(MAILBOX), []);
+    assert.ok(!existsSync(file));
+    assert.deepEqual(await said(101), []);
+  });
+
+  it('says what came into a mailbox that its owner had closed, and what a new account cannot open', async () => {
+    const closed = { ...NO_OWNER_ROW, closedSeries: 1 };
+    await store.keepMailbox(recordOf());
+    await keep('m.before');
+    assert.deepEqual(await said(0), []);
+    await store.mergeMailbox({ record: recordOf(), chosen: null, owner: closed });
+    await keep('m.late');
+    assert.deepEqual(await said(1), [], 'another server may know that it was read, or of a new password');
+    assert.deepEqual(await said(600_001), ['ended m.before', 'ended m.late']);
+    assert.deepEqual(await store.items(MAILBOX), []);
+    await store.keepMailbox(recordOf(MAILBOX, { series: 2 }));
+    await keep('m.next');
+    assert.deepEqual(await said(2_000_000), []);
+    const unreadable: string[] = [];
+    store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
+    await store.keepMailbox(recordOf(MAILBOX, { series: 3, publicKey: 'n'.repeat(43) }));
+    assert.deepEqual(unreadable, ['m.next']);
+    assert.deepEqual(await said(2_000_001), []);
+  });
+
+  it('shows nobody a letter that was taken back, and removes it a day later', async () => {
+    await keep('m.one');
+    await takeBack(MAILBOX, { name: 'm.one', server: 'dmz' });
+    assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'unread');
+    assert.deepEqual(await store.items(MAILBOX), []);
+    assert.deepEqual(await said(Date.now() + 2 * DAY_MS), []);
+    assert.ok(!existsSync(store.fileOf(MAILBOX, { name: 'm.one', version: 1 })));
+  });
+
+  it('leaves a letter that was read, here or on another server', async () => {
+    await keep('m.one', { readAtMs: 5 });
+    await takeBack(MAILBOX, { name: 'm.one', server: 'dmz' });
+    assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'read');
+    await keep('m.two');
+    await takeBack(MAILBOX, { name: 'm.two', server: 'dmz' });
+    const row = await store.item(MAILBOX, 'm.two');
+    await store.mergeItem(MAILBOX, { ...(row as ItemRow), readAtMs: 5 });
+    assert.deepEqual((await store.items(MAILBOX)).map(({ name }) => name).sort(), ['m.one', 'm.two']);
+  });
+
+  it('keeps nothing of a letter that was taken back on its way', async () => {
+    await takeBack(MAILBOX, { name: 'm.one', server: 'dmz' });
+    await keep('m.one');
+    assert.deepEqual(await store.items(MAILBOX), []);
+    assert.ok(!existsSync(store.fileOf(MAILBOX, { name: 'm.one', version: 1 })));
+  });
+});

@@ -1,0 +1,109 @@
+/** HTML of mails, as it reaches the frame of a letter: nothing that acts, nothing that asks for something, all words. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Parser } from 'htmlparser2';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type CleanHtml, cleanHtml } from '#node/partners/webmail/mailbox/sanitise-html.ts';
+
+const logo = { contentType: { value: 'image/png' } } as MimeEntity;
+const clean = (html: string, showsInternet = false): CleanHtml =>
+  cleanHtml(html, { showsInternet, picture: (source) => (source === 'cid:logo' ? logo : undefined) });
+const textOf = ({ pieces }: CleanHtml): string =>
+  pieces.map((piece) => (typeof piece === 'string' ? piece : 'PICTURE')).join('');
+
+const HOSTILE = [
+  '<script>alert(1)</script>',
+  '<img src=x onerror=alert(1)>',
+  '<svg><style><img src=x onerror=alert(1)></style></svg>',
+  '<math><mi><style><img src onerror=alert(1)></style></mi></math>',
+  '<a href="java\nscript:alert(1)">a</a>',
+  '<a href=" javascript:alert(1)">a</a>',
+  '<a href="data:text/html,<script>alert(1)</script>">a</a>',
+  '<form action="https://evil.example"><input name=password><button formaction=x>go</button></form>',
+  '<meta http-equiv=refresh content="0;url=https://evil.example">',
+  '<base href="https://evil.example/"><link rel=stylesheet href="https://evil.example/a.css">',
+  '<iframe src="https://evil.example"></iframe><object data=x></object><embed src=x>',
+  '<style></sty</style><script>alert(1)</script>',
+  '<style>a{}<!--</style><img src="https://evil.example/x.png">-->',
+  '<p style="background:url(https://evil.example/x)" onclick=alert(1)>p</p>',
+  '<img src="https://evil.example/a.png" srcset="https://evil.example/b.png 2x" alt="&quot;><script>alert(1)</script>">',
+  '<div title="&quot; onmouseover=&quot;alert(1)">t</div>',
+  '<noscript><p title="</noscript><img src=x onerror=alert(1)>"></noscript>',
+  '<template><script>alert(1)</script></template><video poster="https://evil.example/v"></video>',
+  '<table background="https://evil.example/t.png"><tr><td>cell',
+  '</div></body></html><plaintext>',
+];
+const ELEMENT = /^(?:a|b|body|br|div|font|i|bdi|img|p|span|style|table|tr|td)$/;
+const ATTRIBUTE = /^(?:href|title|target|rel|style|alt|src|color)$/;
+
+function checked(html: string): void {
+  const parser = new Parser({
+    onopentag(tag, attributes) {
+      assert.match(tag, ELEMENT, html);
+      for (const [key, value] of Object.entries(attributes)) {
+        assert.match(key, ATTRIBUTE, html);
+        if (key === 'href') assert.match(value, /^(?:https?:\/\/|mailto:|tel:|#)/, html);
+        if (key === 'src') assert.match(value, /^(?:PICTURE$|data:image\/)/, html);
+      }
+    },
+  });
+  parser.end(html);
+}
+
+describe('the HTML of a mail', () => {
+  for (const sample of HOSTILE)
+    it(`is harmless: ${sample.slice(0, 60).replace(/\s/g, ' ')}`, () => checked(textOf(clean(sample))));
+
+  it('stays harmless however such things are mixed and cut', () => {
+    let seed = 20_261_220;
+    const random = (below: number): number => {
+      seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
+      return Math.floor((seed / 2 ** 32) * below);
+    };
+    for (let i = 0; i < 3_000; i += 1) {
+      const mixed = Array.from({ length: 1 + random(4) }, () => {
+        const sample = HOSTILE[random(HOSTILE.length)] ?? '';
+        return random(2) === 0 ? sample : sample.slice(random(sample.length));
+      }).join('');
+      checked(textOf(clean(mixed)));
+    }
+  });
+
+  it('keeps words, tables and looks', () => {
+    const html = textOf(clean('<style>p{color:red}</style><table><tr><td style="color:red">Clause <b>seven'));
+    assert.match(html, /p\{color:red\}.*<td style="color:red">Clause <b>seven<\/b><\/td>/);
+  });
+
+  it('shows pictures of the mail, and those of the Internet only when asked', () => {
+    const html = '<img src="cid:logo" alt="Logo"><img src="http://example.com/a.png" alt="Harbour">';
+    const held = clean(html);
+    assert.match(textOf(held), /<img src="PICTURE" alt="Logo"><i>\[<bdi>Harbour<\/bdi>\]<\/i>/);
+    assert.ok(held.holdsBack && held.pictures.has(logo));
+    const shown = clean(html, true);
+    assert.match(textOf(shown), /src="https:\/\/example\.com\/a\.png"/);
+    assert.ok(!shown.holdsBack);
+  });
+
+  it('never shows pixels that count readers', () => {
+    const pixel = clean('<img src="https://count.example/1.gif" width="1" height="1">', true);
+    assert.equal(textOf(pixel), '');
+    assert.ok(!pixel.holdsBack);
+  });
+
+  it('says where a link leads, unless its words do', () => {
+    const noted = (href: string, words: string): boolean =>
+      textOf(clean(`<a href="${href}">${words}</a>`)).includes('<bdi>');
+    assert.ok(noted('https://evil.example/', 'https://bank.example'));
+    assert.ok(noted('https://bank.example.evil.example/', 'bank.example'));
+    assert.ok(noted('https://bank.example@evil.example/', 'bank.example@evil.example'));
+    assert.ok(noted('https://evil.example/', 'click here'));
+    assert.ok(!noted('https://www.bank.example/a', 'www.bank.example'));
+    assert.ok(!noted('mailto:anna@example.org', 'anna@example.org'));
+  });
+
+  it('ends where a page is too long, and says so', () => {
+    const long = clean(`<p>${'a '.repeat(400_000)}</p>`);
+    assert.ok(long.isCut && textOf(long).length < 700_000);
+    assert.ok(clean('<b>'.repeat(50_000)).pieces.length < 1_000);
+  });
+});
