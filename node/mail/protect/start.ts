@@ -1,15 +1,14 @@
 /**
- * The `protect` process: takes sealed mails from the spool, runs them through the line in killable workers, queues what
- * leaves. The only process in which mails are open.
+ * The `protect` process: takes sealed messages from the spool, runs them through the pipeline in worker threads that can be killed,
+ * and queues the results. It is the only process that sees message content.
  */
-
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { clusterClient } from '#node/cluster/administration/client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
 import { ensureFoundations } from '#node/mail/bootstrap/foundations.ts';
-import { publishCloudServers } from '#node/mail/protect/cloud/publish-cloud.ts';
+import { cloudServersJob } from '#node/mail/protect/cloud/publish-cloud.ts';
 import { notingArrivals } from '#node/mail/protect/cloud/record-arrival.ts';
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { learner } from '#node/mail/protect/key-learning/learn-capabilities.ts';
@@ -17,18 +16,18 @@ import { type Keeping, keptKeys } from '#node/mail/protect/key-learning/pending-
 import { certificateKeeper } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { foundKeyKeeper } from '#node/mail/protect/key-learning/store-found-keys.ts';
 import { openPgpKeyKeeper } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
-import { watchEndings } from '#node/mail/protect/notices/expiry-notices.ts';
+import { expiryNoticesJob } from '#node/mail/protect/notices/expiry-notices.ts';
 import { openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import { pdfPasswords } from '#node/mail/protect/pdf/pdf-passwords.ts';
-import { watchPdfWaits } from '#node/mail/protect/pdf/pending-passwords.ts';
+import { pendingPasswordsJob } from '#node/mail/protect/pdf/pending-passwords.ts';
 import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { LineEnd } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import { startDesk } from '#node/mail/protect/portal-backend/start-backend.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
-import { keepSendingTlsReports } from '#node/mail/protect/tls-reports/send-reports.ts';
-import { watchAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
+import { tlsReportsJob } from '#node/mail/protect/tls-reports/send-reports.ts';
+import { accountChangesJob } from '#node/mail/protect/webmail/account-changes.ts';
 import { isHandedOver } from '#node/mail/protect/webmail/hand-over-password.ts';
 import { mailboxAnswers } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { letterTakeBack } from '#node/mail/protect/webmail/recall-messages.ts';
@@ -50,7 +49,9 @@ import { fetchClient } from '#node/platform/fetch/client.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
-import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import type { ProcessContext, StartProcess } from '#node/platform/runtime/running-process.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { keepRecords } from '#node/storage/decisions/record-writer.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
@@ -59,17 +60,16 @@ import { keepSpares } from '#node/storage/spool/spare-files.ts';
 import { spoolReader } from '#node/storage/spool/spool-reader.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { watchPartnerNews } from './key-learning/refresh-partner-keys.ts';
-import { signReports } from './notices/sign-reports.ts';
+import { catchUp } from './context/context.ts';
+import { refreshPartnerKeysJob } from './key-learning/refresh-partner-keys.ts';
+import { signReportsJob } from './notices/sign-reports.ts';
 import { finishOwnMail, ownMails } from './notices/system-mail.ts';
 import type { LineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
 import { writeWish } from './quarantine/apply-release-request.ts';
 import { type LookJob, serveLooks } from './quarantine/quarantine-server.ts';
-import { nowPossible, watchHeld } from './quarantine/release-watcher.ts';
-import { tellDoor } from './receive-config/connection-policy.ts';
-import { tellDevices } from './receive-config/devices.ts';
+import { nowPossible, releaseJob } from './quarantine/release-watcher.ts';
 import { tellPolicyUntil } from './receive-config/policy-lease.ts';
-import { publishReceivePolicy } from './receive-config/recipient-policy.ts';
+import { receiveConfigJob } from './receive-config/published-file.ts';
 import { challengeAnswers } from './requests/acme-challenges.ts';
 import { useSmallPools } from './small-pools.ts';
 import { dispatcher, isSmallMail } from './spool/dispatcher.ts';
@@ -78,99 +78,173 @@ import { openUnderWay } from './spool/in-flight.ts';
 import { lineStateTeller } from './spool/pipeline-state.ts';
 import { holdWhole } from './spool/quarantine-message.ts';
 import { spoolCommands } from './spool/spool-commands.ts';
-import { workerPool } from './workers/worker-pool.ts';
+import { type PoolOptions, workerPool } from './workers/worker-pool.ts';
+
+type Deps = Awaited<ReturnType<typeof connect>>;
 
 export const start: StartProcess = async (context) => {
   const { settings, layout, log } = context;
   useSmallPools();
   await loadExtensions(settings.extensions);
   mkdirSync(layout.spoolHold, { recursive: true, mode: FOLDER_MODE });
-  const ledger = ledgerClient(layout.ledgerSocket);
-  const keys = keysClient(layout);
-  const fetch = fetchClient(layout);
+  const shutdown = new ShutdownStack();
+  const deps = await connect(context, shutdown);
+  const { models, ledger, cluster, keys, search, directory } = deps;
+  const answer = requestHandler(deps);
+
+  const receiveConfig = receiveConfigJob(layout, models, log);
+  shutdown.add(startJobs(log, [receiveConfig, cloudServersJob(deps)]));
+  const refreshPolicy = (): Promise<void> => catchUp(deps).then(receiveConfig.publishRecipients);
+  shutdown.add(await tellPolicyUntil(layout, models, () => ledger.status(), refreshPolicy, log));
+  startCertificateRenewal(deps, shutdown);
+
+  const pipeline = startPipeline(deps, answer);
+  const { pool, dispatch, journal } = pipeline;
+  const runLevel = followRunLevel(layout, log);
+  const isPaused = (): boolean => runLevel() === 'stopped';
+  const commands = spoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
+  const quarantineServer = await serveLooks(layout, (job) => pool.run(job, 'alone'), commands, log);
+  const portal = settings.portal ? await startDesk(context, deps) : null;
+  const webmail = await startWebmail(context, { ...deps, journal });
+  shutdown.add(
+    await serveHeartbeat(layout.protectPulseSocket, (error) => log.error({ error: error.message }, 'fault')),
+  );
+  shutdown.add(pipeline.shutdown); // Added after the heartbeat, which goes on until the last message is done.
+
+  const jobs = startJobs(log, [
+    refreshPartnerKeysJob({
+      ...deps,
+      read: async (job) => (await pool.run(job, 'together')).kind === 'done',
+      leads: () => cluster.leads('partner-news'),
+    }),
+    releaseJob({
+      ...deps,
+      position: () => models.position + pipeline.splits(),
+      possible: nowPossible(models, answer),
+      hasNews: (address, methods) => search.hasNews(address, methods),
+      async areKnown(addresses) {
+        await directory.ask(addresses);
+        return addresses.every((address) => !directory.about(address).unknown);
+      },
+      writeWish: (holdId, wish) => writeWish(layout, keys, holdId, wish),
+    }),
+    pendingPasswordsJob({
+      ...deps,
+      handMailboxOver: (account, sender) => isHandedOver(deps, account, sender),
+    }),
+    accountChangesJob({ ...deps, leads: () => cluster.leads('webmail-accounts') }),
+    expiryNoticesJob(deps),
+    shutdown.add(signReportsJob(deps)),
+    ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: ownMails(deps) })] : []),
+  ]);
+  const reader = spoolReader(layout, dispatch.take, isPaused, dispatch.has);
+  // Stop every source of work at once, so that nothing new begins while the last messages finish.
+  shutdown.add(() => {
+    reader.stop();
+    dispatch.stop();
+    return Promise.all([jobs.stop(), quarantineServer.close(), portal?.stop(), webmail.stop()]);
+  });
+  return shutdown;
+};
+
+/** Connects to the other processes, initialises a new gateway and loads the read models. */
+async function connect({ settings, layout, log }: ProcessContext, shutdown: ShutdownStack) {
+  const { node, hostname } = settings;
   const nowMs = (): number => Date.now();
+  const ledger = shutdown.add(ledgerClient(layout.ledgerSocket));
+  const cluster = shutdown.add(clusterClient(layout.ledgerSocket));
+  const keys = shutdown.add(keysClient(layout));
+  const pdfKeys = shutdown.add(pdfKeysClient(layout));
+  const fetch = shutdown.add(fetchClient(layout));
+  const validate = shutdown.add(validateClient(layout));
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   await ensureFoundations(ledger, authority, settings, nowMs());
   if (settings.tryOut && !(await importDemoPartner(ledger, layout, nowMs()))) {
     log.warn({}, 'the mailbox has made no demonstration partner yet');
   }
   const models = new ReadModels(textFile(layout.modelTexts, { keeps: true }));
-  const feed = await feedModels(ledger, models, { saves: true });
+  const feed = shutdown.add(await feedModels(ledger, models, { saves: true }));
   feed.done.catch((error: Error) => {
     log.fatal({ error: error.message }, 'the log cannot be followed');
-    process.exit(1); // The supervisor starts it again; mails stay in the spool.
+    process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
-  const caughtUp = async (): Promise<void> => feed.reached((await ledger.head()).position);
-  const pdfKeys = pdfKeysClient(layout);
-  const { node, hostname } = settings;
   const state = lineStateTeller(layout);
-  const outbox = openOutbox({ layout, ledger, onCount: state.facts, log });
-  const finish = finishOwnMail(models, { keys, hostname, scratch: layout.scratch });
-  const own = { node, nowMs, log, layout, hostname, finish };
-  const pdfPorts = { models, feed, ledger, keys, pdfKeys, fetch, outbox, ...own };
-  const validate = validateClient(layout);
-  const seen = watchAuthorities(layout, nowMs);
-  const judge = certificateJudge(models, validate, nowMs, seen.untrusted);
-  const keeping: Keeping = new Map();
-  const learnPorts = { models, judge, feed, ledger, outbox, keeping, node, log, nowMs };
-  const search = partnerKeySearch({ models, fetch, keys, nowMs });
+  const authorities = shutdown.add(watchAuthorities(layout, nowMs));
+  return {
+    ...{ settings, layout, log, node, hostname, nowMs, models, feed, state },
+    ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
+    outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log })),
+    finish: finishOwnMail(models, { keys, hostname, scratch: layout.scratch }),
+    judge: certificateJudge(models, validate, nowMs, authorities.untrusted),
+    search: partnerKeySearch({ models, fetch, keys, nowMs }),
+    directory: askedPeople({ models, fetch, keys, nowMs }),
+  };
+}
+
+/** Answers the requests of the worker threads. */
+function requestHandler(deps: Deps): PoolOptions<unknown>['answer'] {
+  const learnPorts = { ...deps, keeping: new Map() as Keeping };
   const learners = [learner(learnPorts), certificateKeeper(learnPorts)];
-  const people = askedPeople({ models, fetch, keys, nowMs });
-  const answers = answersTo({
-    models,
-    judge,
-    directory: people,
-    equip: equipper({ models, feed, ledger, keys, authority, node, nowMs }),
+  const answer = answersTo({
+    ...deps,
+    equip: equipper(deps),
     learn: (announced) => {
       for (const learn of learners) learn(announced);
     },
     keepOpenPgpKey: openPgpKeyKeeper(learnPorts),
     areKept: keptKeys(learnPorts),
-    pdfPassword: pdfPasswords(pdfPorts),
-    mailbox: mailboxAnswers(pdfPorts),
-    takeBack: letterTakeBack(pdfPorts),
-    search,
-    keepFound: foundKeyKeeper({ models, judge, feed, ledger, node, nowMs }),
-    timeStamp: timeStamps({ models, fetch, keys, judge, log, nowMs }),
-    challenges: challengeAnswers({ models, seen: caughtUp, ledger, node, nowMs }),
-    organisationOfListener: listenersOf(settings),
-    nowMs,
+    pdfPassword: pdfPasswords(deps),
+    mailbox: mailboxAnswers(deps),
+    takeBack: letterTakeBack(deps),
+    keepFound: foundKeyKeeper(deps),
+    timeStamp: timeStamps(deps),
+    challenges: challengeAnswers({ ...deps, seen: () => catchUp(deps) }),
+    organisationOfListener: listenersOf(deps.settings),
   });
-  const answer = notingArrivals({ models, ledger, node, nowMs, log }, answers);
+  return notingArrivals(deps, answer);
+}
 
-  const receivePolicy = publishReceivePolicy(layout, models, log);
-  const stopTellingDevices = tellDevices(layout, models, log);
-  const stopTellingDoor = tellDoor(layout, models, log);
-  const stopClouds = publishCloudServers({ layout, models, keys, log });
-  const refreshPolicy = (): Promise<void> => caughtUp().then(receivePolicy.flush);
-  const stopTelling = await tellPolicyUntil(layout, models, () => ledger.status(), refreshPolicy, log);
-  const cluster = clusterClient(layout.ledgerSocket);
-  const requestPorts = { ports: { ledger, keys }, models, node, log, nowMs };
-  const stopChores = keepCertificates({
-    ports: { ledger, keys },
-    authority,
+function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
+  const {
+    settings,
+    layout,
+    log,
+    node,
+    hostname,
+    nowMs,
     models,
     feed,
-    node: settings.node,
-    nowMs,
-    leads: (job) => cluster.leads(job),
-    log,
-  });
-  const stopExternal = keepExternalCertificates({
-    ports: { ledger, keys, fetch, models, nowMs, seen: caughtUp },
-    settings: caSettingsOf(settings),
-    node,
-    log,
-    mayAsk: async () => (await cluster.leads('crl')) && (await ledger.status()).writable,
-  });
-  const stopServers = keepServerCertificates({
-    ...requestPorts,
-    hostname,
-    folders: [layout.receiveTls, layout.webTls, layout.publishTls],
-  });
-  const stopResponder = keepResponderCertificates({ ...requestPorts, folder: layout.responder });
-  const underWay = openUnderWay(join(layout.spoolHold, 'running'));
-  const records = keepRecords(settings, layout, log);
+    ledger,
+    cluster,
+    keys,
+    fetch,
+    authority,
+  } = deps;
+  const common = { ports: { ledger, keys }, models, node, log, nowMs };
+  shutdown.add(keepCertificates({ ...common, authority, feed, leads: (job) => cluster.leads(job) }));
+  shutdown.add(
+    keepExternalCertificates({
+      ports: { ledger, keys, fetch, models, nowMs, seen: () => catchUp(deps) },
+      settings: caSettingsOf(settings),
+      node,
+      log,
+      mayAsk: async () => (await cluster.leads('crl')) && (await ledger.status()).writable,
+    }),
+  );
+  const folders = [layout.receiveTls, layout.webTls, layout.publishTls];
+  shutdown.add(keepServerCertificates({ ...common, hostname, folders }));
+  shutdown.add(keepResponderCertificates({ ...common, folder: layout.responder }));
+}
+
+/** The worker pool, and the dispatcher that feeds it and records each result. */
+function startPipeline(deps: Deps, answer: PoolOptions<unknown>['answer']) {
+  const { settings, layout, log, node, hostname, nowMs, keys } = deps;
+  const shutdown = new ShutdownStack();
+  const underWay = shutdown.add(openUnderWay(join(layout.spoolHold, 'running')));
+  const records = shutdown.add(keepRecords(settings, layout, log));
+  const onError = (error: Error): void => log.error({ error: error.message }, 'trace not written');
+  const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
+  const ending = shutdown.add(endMail(layout, shutdown.add(keepSpares(layout.spoolSpare)), log));
   const pool = workerPool<SpooledJob | NewsJob | LookJob, LineEnd>({
     entry: new URL('./worker.ts', import.meta.url),
     workers: settings.protect.workers,
@@ -194,11 +268,8 @@ export const start: StartProcess = async (context) => {
     onEnter: (job) => ('spoolId' in job ? underWay.begin(job.spoolId) : () => {}),
     answer,
   });
-  const journal = openJournal(layout.trace, 'protect', {
-    onError: (error) => log.error({ error: error.message }, 'trace not written'),
-  });
-  const spares = keepSpares(layout.spoolSpare);
-  const ending = endMail(layout, spares, log);
+  shutdown.add(pool);
+  /** How often recipients have been split off to wait for a lookup. */
   let splits = 0n;
   const hold = (job: SpooledJob, reason: string): Promise<void> =>
     holdWhole(job, reason, { layout, keys, journal, ending, nowMs });
@@ -209,94 +280,17 @@ export const start: StartProcess = async (context) => {
       async settle(job, { report, record }) {
         if (record !== null) records?.write(record);
         journal.write({ atMs: nowMs(), event: 'decided', ...report });
-        seen.mail(report.verdict);
+        deps.authorities.mail(report.verdict);
         await ending.end(job, report);
         if (report.recipients.some(({ why }) => why === LOOKUP_PENDING)) splits += 1n;
       },
       isHere: ({ path }) => existsSync(path),
-      onWait: state.mail,
+      onWait: deps.state.mail,
       hold,
     },
     layout.spoolHold,
     underWay.suspects,
   );
-  const stopNews = watchPartnerNews({
-    models,
-    search,
-    read: async (job) => (await pool.run(job, 'together')).kind === 'done',
-    leads: () => cluster.leads('partner-news'),
-    log,
-  });
-  const stopWatching = watchHeld({
-    layout,
-    position: () => models.position + splits,
-    possible: nowPossible(models, answer),
-    hasNews: (address, methods) => search.hasNews(address, methods),
-    async areKnown(addresses) {
-      await people.ask(addresses);
-      return addresses.every((address) => !people.about(address).unknown);
-    },
-    writeWish: (holdId, wish) => writeWish(layout, keys, holdId, wish),
-    nowMs,
-    log,
-  });
-  const runLevel = followRunLevel(layout, log);
-  const isPaused = (): boolean => runLevel() === 'stopped';
-  const commands = spoolCommands({ layout, keys, dispatch, ending, reasons: state.reasons, hold, isPaused });
-  const looks = await serveLooks(layout, (job) => pool.run(job, 'alone'), commands, log);
-  const desk = settings.portal
-    ? await startDesk(context, { models, ledger, keys, outbox, nowMs, finish })
-    : null;
-  const webmail = await startWebmail(context, { models, ledger, keys, pdfKeys, journal, finish, nowMs });
-  const pulse = await serveHeartbeat(layout.protectPulseSocket, (error) =>
-    log.error({ error: error.message }, 'fault'),
-  );
-  const stopPdfWaits = watchPdfWaits({
-    ...pdfPorts,
-    handMailboxOver: (account, sender) => isHandedOver(pdfPorts, account, sender),
-  });
-  const stopAccounts = watchAccountChanges({ ...pdfPorts, leads: () => cluster.leads('webmail-accounts') });
-  const stopEndings = watchEndings({ settings, layout, models, ledger, log, nowMs });
-  const write = ownMails({ layout, hostname, nowMs, finish });
-  const stopTlsReports = keepSendingTlsReports({ settings, layout, fetch, write, nowMs, log });
-  const stopReports = signReports({ layout, keys, finish, log });
-  const reader = spoolReader(layout, dispatch.take, isPaused, dispatch.has);
-  return {
-    async stop() {
-      // Together: no mail is begun from here on, while the last ones end.
-      reader.stop();
-      dispatch.stop();
-      stopTlsReports();
-      await Promise.all([
-        ...[stopWatching(), stopNews(), stopPdfWaits(), stopAccounts(), stopEndings(), stopReports()],
-        ...[looks.close(), desk?.stop(), webmail.stop()],
-      ]);
-      await dispatch.idle();
-      await pool.stop();
-      spares.stop();
-      seen.stop();
-      await ending.close();
-      await pulse.close();
-      receivePolicy.stop();
-      stopTellingDevices();
-      stopTellingDoor();
-      stopClouds();
-      await stopTelling();
-      stopServers();
-      stopResponder();
-      stopExternal();
-      await stopChores();
-      await outbox.stop();
-      await feed.stop();
-      underWay.close();
-      journal.close();
-      await records?.close();
-      ledger.close();
-      cluster.close();
-      keys.close();
-      pdfKeys.close();
-      fetch.close();
-      validate.close();
-    },
-  };
-};
+  shutdown.add(dispatch.idle);
+  return { pool, dispatch, journal, ending, hold, splits: () => splits, shutdown };
+}

@@ -16,6 +16,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
@@ -45,6 +46,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   }
   const tellState = stateTeller(layout.trace, log);
+  const shutdown = new ShutdownStack();
   const spool = await SpoolWriter.open({
     incoming: layout.spoolIncoming,
     ready: layout.spoolReady,
@@ -56,16 +58,17 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       tellState('broken');
     },
   });
-  const journal = openJournal(layout.trace, 'receive', {
-    onError: (error) => log.error({ error: error.message }, 'trace not written'),
-  });
+  const onError = (error: Error): void => log.error({ error: error.message }, 'trace not written');
+  const journal = shutdown.add(openJournal(layout.trace, 'receive', { onError }));
   let stopping = false;
   const runLevel = followRunLevel(layout, log);
-  const copies = secondCopy(layout, settings.node, log);
+  const copies = shutdown.add(secondCopy(layout, settings.node, log));
+  shutdown.add(spool); // Closed before `copies`, which its last commits need.
   const inside = insideOf(layout, log);
+  shutdown.add(inside.marks);
   const door = doorFrom(layout, settings, log);
   const cloudPeers = cloudPeersFrom(layout.receiveCloud, log);
-  const mailServer = mailServerQuestion(settings, cloudPeers, log);
+  const mailServer = shutdown.add(mailServerQuestion(settings, cloudPeers, log));
   const context: ReceiveContext = {
     get settings() {
       return door.current().settings;
@@ -84,7 +87,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       inside.devices.wantCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
     cloudPeers,
     tellDoubt: doubtTeller(layout, log),
-    checkpoints: new Checkpoints(),
+    checkpoints: shutdown.add(new Checkpoints()),
     startQueue: queueStarter(layout.queueQuestions, settings, log),
     isStopping: () => stopping,
     takesMail: () => runLevel() === 'running',
@@ -112,7 +115,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     : certificate.stop;
   tellState('ready');
 
-  async function stop(): Promise<void> {
+  shutdown.add(async () => {
     stopping = true;
     forget();
     if (spool.stateFor(0) !== 'broken') tellState('stopped');
@@ -122,14 +125,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     await until(STOP_WAIT_MS, () => !sessions.some((session) => session.receivesMessage));
     await until(STOP_LINGER_MS, () => sessions.every((session) => session._socket.destroyed));
     for (const session of sessions) session._socket.destroy();
-    context.checkpoints.close();
-    journal.close();
-    inside.marks.close();
-    await spool.close();
-    copies.close();
-    mailServer.close();
-  }
-  return { stop };
+  });
+  return shutdown;
 };
 
 /** For the health page: `receive.state.json` beside the trace. Under the permission model the folder is there. */

@@ -6,8 +6,8 @@
  * `protect` tells it in a sealed file (node/storage/queue/cloud-file.ts). One that cannot be opened changes nothing; at the start
  * nothing is sent without it, or mail would take another way.
  */
+
 import { createHash } from 'node:crypto';
-import { statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
 import { MARKS } from '#domain/mail/cloud/mark-names.ts';
@@ -15,10 +15,10 @@ import { type DestinationSpec, domainOf, type RouteOf } from '#node/mail/routing
 import { MODERN } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { type CloudFile, type CloudWay, wayDigest } from '#node/storage/queue/cloud-file.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import type { OpenBox } from './queue/queue-key.ts';
+import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
 
 const POLL_MS = 250; // As `receive` does: what came in is not sent by an older way.
 const START_TRIES = 40; // `protect` may still be sealing it to a new key.
@@ -53,34 +53,26 @@ const NOWHERE: Omit<CloudWay, 'name'> = {
 
 export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Promise<CloudRoutes> {
   let ways: readonly CloudWay[] = [];
-  let version = '';
+  const read = sealedFileReader<CloudFile>(path, openBox);
   const contexts = new Map<string, ConnectionOptions>();
 
-  async function look(): Promise<void> {
-    const found = statSync(path, { throwIfNoEntry: false });
-    const stamp = found ? `${found.ino} ${found.mtimeMs} ${found.size}` : '';
-    if (stamp === version) return;
-    if (found) {
-      const file = await openSealedFile<CloudFile>(path, openBox);
-      file.close();
-      ways = file.header.servers;
-    } else ways = [];
+  async function run(): Promise<void> {
+    const file = await read();
+    if (file === 'unchanged') return;
+    ways = file?.servers ?? [];
     contexts.clear();
-    version = stamp;
   }
 
   for (let tries = 1; ; tries += 1) {
     try {
-      await look();
+      await run();
       break;
     } catch (error) {
       if (tries === START_TRIES) throw error;
       await wait(POLL_MS);
     }
   }
-  const timer = setInterval(() => {
-    look().catch((error: Error) => log.error({ error: error.message }, 'ways to clouds not read'));
-  }, POLL_MS);
+  const { stop } = startJobs(log, [{ name: 'reload cloud routes', intervalMs: POLL_MS, run }]);
 
   function wayOf(address: string, { cloud }: QueueHeader): { way: CloudWay; direction: Direction } | null {
     const domain = domainOf(address);
@@ -134,7 +126,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
       const found = ways.length === 0 || comesBack || !header ? null : wayOf(address, header);
       return found ? specOf(found.way, found.direction) : others(address, requireTls, comesBack, header);
     },
-    stop: () => clearInterval(timer),
+    stop,
   };
 }
 

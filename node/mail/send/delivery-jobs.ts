@@ -129,7 +129,7 @@ export function roundJobs(ports: RoundJobPorts): RoundJobs {
       return 'done';
     }
     const { webmail } = round.header;
-    const told = mail && tenant ? frontedMail(mail, tenant.front(round.header)) : mail;
+    const told = mail && tenant ? withPrefix(mail, tenant.front(round.header)) : mail;
     const sent = told && webmail ? packedMail(told, webmail) : told;
     const end = sent === null ? 'unreadable' : await carry(round, progress, turn, sent);
     if (end === 'unreadable') {
@@ -188,53 +188,34 @@ export function roundJobs(ports: RoundJobPorts): RoundJobs {
   return { mayKeep: (bytes) => heldBytes + bytes <= HELD_BYTES_MAX, jobOf };
 }
 
-/** A mail with one more field above it. */
-function frontedMail(mail: OpenMail, front: Buffer): OpenMail {
-  return {
-    ...mail,
-    facts: { ...mail.facts, sizeBytes: mail.facts.sizeBytes + front.length },
-    sizeIn: (form) => mail.sizeIn(form) + front.length,
-    content(asciiHeader) {
-      const content = mail.content(asciiHeader);
-      if (Buffer.isBuffer(content)) return Buffer.concat([front, content]);
-      return Readable.from(withFront(front, content), { objectMode: false });
-    },
-  };
-}
-
-async function* withFront(front: Buffer, content: Readable): AsyncGenerator<Uint8Array> {
-  yield front;
-  yield* content;
-}
-
-/** A queued mail as a webmail server takes it: what it is told, and the sealed octets. What names the mail stays here. */
+/** The form that a webmail server takes: length and JSON of the delivery, then the sealed message. The queued header fields stay here. */
 function packedMail(mail: OpenMail, { delivery, headerBytes }: QueuedForWebmail): OpenMail {
-  const told = Buffer.from(JSON.stringify(delivery));
-  const front = Buffer.alloc(4);
-  front.writeUInt32BE(told.length);
-  const before = front.length + told.length - headerBytes;
+  const json = Buffer.from(JSON.stringify(delivery));
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(json.length);
+  return withPrefix(mail, Buffer.concat([length, json]), headerBytes);
+}
+
+/** The message with `prefix` in place of its first `skipBytes`. */
+function withPrefix(mail: OpenMail, prefix: Buffer, skipBytes = 0): OpenMail {
+  const growth = prefix.length - skipBytes;
+  async function* pieces(content: Readable): AsyncGenerator<Uint8Array> {
+    yield prefix;
+    let toSkip = skipBytes;
+    for await (const piece of content as AsyncIterable<Buffer>) {
+      const rest = piece.subarray(Math.min(toSkip, piece.length));
+      toSkip -= piece.length - rest.length;
+      if (rest.length > 0) yield rest;
+    }
+  }
   return {
     ...mail,
-    facts: { ...mail.facts, sizeBytes: mail.facts.sizeBytes + before },
-    sizeIn: (form) => mail.sizeIn(form) + before,
+    facts: { ...mail.facts, sizeBytes: mail.facts.sizeBytes + growth },
+    sizeIn: (form) => mail.sizeIn(form) + growth,
     content(form) {
       const content = mail.content(form);
-      if (Buffer.isBuffer(content)) return Buffer.concat([front, told, content.subarray(headerBytes)]);
-      return Readable.from(packed([front, told], headerBytes, content), { objectMode: false });
+      if (Buffer.isBuffer(content)) return Buffer.concat([prefix, content.subarray(skipBytes)]);
+      return Readable.from(pieces(content), { objectMode: false });
     },
   };
-}
-
-async function* packed(
-  front: readonly Uint8Array[],
-  skipBytes: number,
-  content: Readable,
-): AsyncGenerator<Uint8Array> {
-  yield* front;
-  let left = skipBytes;
-  for await (const piece of content as AsyncIterable<Buffer>) {
-    const kept = piece.subarray(Math.min(left, piece.length));
-    left -= piece.length - kept.length;
-    if (kept.length > 0) yield kept;
-  }
 }

@@ -19,6 +19,7 @@ import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import type { OwnSocket } from '#node/platform/ipc/own-socket.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { queueFileOf, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
 import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { withReportsSigned } from '#node/storage/queue/reports-to-sign.ts';
@@ -60,8 +61,9 @@ export async function startSending(
   dialled?: Dial,
 ): Promise<RunningProcess> {
   const { layout, log } = context;
-  const tally = tlsTally(layout, now, log);
-  const outside = dialled ? { dial: dialled, stop: () => {} } : internet(context, now, tally);
+  const shutdown = new ShutdownStack();
+  const tally = shutdown.add(tlsTally(layout, now, log));
+  const dial = dialled ?? shutdown.add(internet(context, now, tally)).dial;
   const noteSession = notingSessions(tally);
   const openBox = openQueueKey(layout);
   await syncNamesIn(layout.send); // No mail may be sealed to a key that a power cut takes away.
@@ -75,31 +77,25 @@ export async function startSending(
       throw error;
     });
   };
+  const onError = (error: Error): void => log.error({ error: error.message }, 'trace not written');
+  const traceJournal = shutdown.add(openJournal(layout.trace, 'send', { onError }));
+  const writer = shutdown.add(withReportsSigned(queueWriter(layout), layout));
   const { delayNoticeAfterMs } = context.settings.send;
   const journal = await openStateJournal(layout, log, onBroken, ({ expiresAtMs, delayTold, queuedAtMs }) =>
     delayTold ? expiresAtMs : Math.min(expiresAtMs, queuedAtMs + delayNoticeAfterMs),
   );
-  const traceJournal = openJournal(layout.trace, 'send', {
-    onError: (error) => log.error({ error: error.message }, 'trace cannot be written'),
-  });
-  const writer = withReportsSigned(queueWriter(layout), layout);
+  shutdown.add(journal);
   const trace: SendTrace = (record) => traceJournal.write(record);
   const spares = keepSpares(layout.queueSpare);
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
-  const news = progressClient(layout, () => policy.current() !== null);
-  const clouds = await openCloudRoutes({
-    path: layout.queueCloud,
-    openBox,
-    caFile: context.settings.send.tlsCaFile ?? null,
-    log,
-  });
+  const news = shutdown.add(progressClient(layout, () => policy.current() !== null));
+  shutdown.add(spares);
+  const caFile = context.settings.send.tlsCaFile ?? null;
+  const clouds = await openCloudRoutes({ path: layout.queueCloud, openBox, caFile, log });
   const webmail = await openWebmailWays(layout.queueWebmail, openBox, log);
-  const parts = {
-    ...{ openBox, journal, writer, spares, news, trace, noteSession, clouds, webmail },
-    dial: outside.dial,
-  };
+  const parts = { openBox, journal, writer, spares, news, trace, noteSession, clouds, webmail, dial };
   const { running, runner } = assemble(context, now, parts);
   const tryWebmail = (server?: string): void =>
     running.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
@@ -122,29 +118,17 @@ export async function startSending(
   const commands = await watchedFolder(layout.queueCommands, runner.notice, log);
   const answer = questionsAnswered(layout.queueQuestions, running, log);
   const questions = await watchedFolder(layout.queueQuestions, answer, log);
+  // Not a background job: an exception here is a bug, and must restart the process.
   const tick = setInterval(() => running.tick(), TICK_MS);
   const pulse = await pulseOf(context);
   log.info({ deferred: journal.waiting.size }, 'sending');
-  return {
-    async stop() {
-      ready.stop();
-      commands.stop();
-      questions.stop();
-      clearInterval(tick);
-      clouds.stop();
-      webmail.stop();
-      runner.stop();
-      // Together: nothing more begins from here on, while the last one ends.
-      await Promise.all([running.stop(STOP_WITHIN_MS), courier.stop(), pulse?.close()]);
-      outside.stop();
-      await tally.stop();
-      spares.stop();
-      await news.close();
-      await journal.close();
-      await writer.close();
-      traceJournal.close();
-    },
-  };
+  // Stop every source of work at once, so that no delivery begins while the last ones finish.
+  shutdown.add(() => {
+    clearInterval(tick);
+    for (const source of [ready, commands, questions, clouds, webmail, runner]) void source.stop();
+    return Promise.all([running.stop(STOP_WITHIN_MS), courier.stop(), pulse?.close()]);
+  });
+  return shutdown;
 }
 
 /** Null in a unit whose permissions were written down for an earlier version: mail leaves all the same. */

@@ -2,12 +2,11 @@
  * The webmail servers as `protect` tells them: where mail for a mailbox goes, and nowhere else. A file that cannot be read changes
  * nothing; without one the mails wait.
  */
-import { statSync } from 'node:fs';
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import type { OpenBox } from './queue/queue-key.ts';
+import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
 
 const POLL_MS = 250;
 const KEY = 'webmail/';
@@ -22,27 +21,23 @@ export interface WebmailWays {
 
 export async function openWebmailWays(path: string, openBox: OpenBox, log: Log): Promise<WebmailWays> {
   let file: WebmailFile | null = null;
-  let version = '';
+  const read = sealedFileReader<WebmailFile>(path, openBox);
   const followers: ((file: WebmailFile) => void)[] = [];
   /** Servers that are none any more, while mails still wait for them. */
   const left = new Set<string>();
 
-  async function look(): Promise<void> {
-    const found = statSync(path, { throwIfNoEntry: false });
-    const stamp = found ? `${found.ino} ${found.mtimeMs} ${found.size}` : '';
-    if (stamp === version || !found) return;
-    const opened = await openSealedFile<WebmailFile>(path, openBox);
-    opened.close();
-    file = opened.header;
-    version = stamp;
+  async function run(): Promise<void> {
+    const changed = await read();
+    if (changed === 'unchanged' || changed === null) return;
+    file = changed;
     left.clear();
     for (const tell of followers) tell(file);
   }
 
-  const turn = (): Promise<void> =>
-    look().catch((error: Error) => log.error({ error: error.message }, 'webmail servers not read'));
-  await turn();
-  const timer = setInterval(() => void turn(), POLL_MS);
+  await run().catch((error: Error) => log.error({ error: error.message }, 'webmail servers not read'));
+  const { stop } = startJobs(log, [
+    { name: 'reload webmail servers', intervalMs: POLL_MS, run, detached: true },
+  ]);
 
   /** The mails of one that was removed go to another, which may have them already: the same mail lies there once. */
   function wayFor(server: string): WebmailWay | undefined {
@@ -66,7 +61,7 @@ export async function openWebmailWays(path: string, openBox: OpenBox, log: Log):
       followers.push(tell);
       if (file) tell(file);
     },
-    stop: () => clearInterval(timer),
+    stop,
   };
 }
 

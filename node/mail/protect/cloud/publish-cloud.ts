@@ -3,17 +3,19 @@
  * something of it changes. `receive` learns digests of secret words only; the file for `send` is sealed to the queue's key.
  */
 
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { CLOUD_ADDRESSES } from '#domain/mail/cloud/cloud-addresses.ts';
 import type { CloudWords } from '#domain/mail/cloud/cloud-server.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { type CloudFile, type CloudWay, wayDigest } from '#node/storage/queue/cloud-file.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { openSecret } from '../context/context.ts';
 
 const CHECK_MS = 500; // As for mail domains.
 
@@ -21,13 +23,10 @@ interface Ports {
   readonly layout: Pick<Layout, 'receiveCloud' | 'queueCloud' | 'queuePublicKey'>;
   readonly models: Pick<ReadModels, 'cloudServers'>;
   readonly keys: Pick<KeysPort, 'openToken'>;
-  readonly log: Log;
 }
 
-/** Gives the function that stops it. */
-export function publishCloudServers({ layout, models, keys, log }: Ports): () => void {
+export function cloudServersJob({ layout, models, keys }: Ports): Job {
   let published: string | null = null;
-  let isBusy = false;
 
   async function publish(): Promise<void> {
     const { version } = models.cloudServers;
@@ -40,33 +39,19 @@ export function publishCloudServers({ layout, models, keys, log }: Ports): () =>
     if (state === published) return;
     const ways = await Promise.all(servers.map((server) => wayOf(server, keys)));
     const file: CloudFile = { v: 1, servers: ways };
-    writeWhole(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
+    replaceFile(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
     // Last: what comes in can go out again.
-    writeWhole(
-      layout.receiveCloud,
-      Buffer.from(JSON.stringify({ v: 1, servers: servers.map(peerOf) })),
-      0o640,
-    );
+    replaceFile(layout.receiveCloud, JSON.stringify({ v: 1, servers: servers.map(peerOf) }), 0o640);
     published = state;
   }
 
-  const look = (): void => {
-    if (isBusy) return;
-    isBusy = true;
-    publish()
-      .catch((error: Error) => log.error({ error: error.message }, 'mail servers in clouds not published'))
-      .finally(() => {
-        isBusy = false;
-      });
+  return {
+    name: 'publish cloud mail servers',
+    intervalMs: CHECK_MS,
+    run: publish,
+    runAtStart: true,
+    detached: true,
   };
-  look();
-  const timer = setInterval(look, CHECK_MS);
-  return () => clearInterval(timer);
-}
-
-function writeWhole(path: string, bytes: Uint8Array, mode: number): void {
-  writeFileSync(`${path}.tmp`, bytes, { mode });
-  renameSync(`${path}.tmp`, path);
 }
 
 const valid = (words: CloudWords | undefined) =>
@@ -95,8 +80,7 @@ async function wayOf(
   keys: Pick<KeysPort, 'openToken'>,
 ): Promise<CloudWay> {
   const { domains, host, relayHost, port, user } = settings;
-  const open = async (token: string): Promise<string> =>
-    Buffer.from(await keys.openToken({ purpose: 'server-password', token })).toString('utf8');
+  const open = (token: string): Promise<string> => openSecret(keys, token);
   const wordsFor = (known: CloudWords | undefined): Promise<string[]> =>
     Promise.all(valid(known).map(({ sealed }) => open(sealed)));
   return {

@@ -3,17 +3,14 @@
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import type { FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { ProtectContext } from '../context/context.ts';
 
-interface Ports {
+interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
   readonly models: Pick<ReadModels, 'cloudServers'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly node: string;
-  readonly nowMs: () => number;
-  readonly log: Log;
 }
 
 type Answer = (question: string, params: unknown) => Promise<unknown>;

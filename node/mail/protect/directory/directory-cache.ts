@@ -5,6 +5,7 @@
  * Answers are kept for a while, also that nobody has the address. One question at a time goes to a directory, about all for whom
  * mails wait then; one that is silent is left alone for SILENT_MS.
  */
+
 import { setTimeout as wait } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
@@ -14,6 +15,7 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { openSecret } from '../context/context.ts';
 import { readPeople } from './ldap-lookup.ts';
 import { type PeopleDirectory, together } from './user-directory.ts';
 
@@ -129,7 +131,10 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
     let why = '';
     for (const server of new Set([...(state.server ? [state.server] : []), ...settings.servers])) {
       try {
-        const user = settings.user && { ...settings.user, password: await opened(settings.user.password) };
+        const user = settings.user && {
+          ...settings.user,
+          password: await openSecret(keys, settings.user.password),
+        };
         const found = await readPeople(fetch, { ...settings, server, user }, open, ANSWER_MS);
         for (const [address, person] of found) remember(state.answers, address, { atMs: nowMs(), person });
         Object.assign(state, { silence: null, server });
@@ -140,9 +145,6 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
     }
     state.silence = { untilMs: nowMs() + SILENT_MS, why };
   }
-
-  const opened = async (token: string): Promise<string> =>
-    Buffer.from(await keys.openToken({ purpose: 'server-password', token })).toString('utf8');
 
   const saidOf = (written: string): Said[] => {
     const address = known(written);

@@ -4,25 +4,19 @@
  * A command is executed only when the read models say that it would change something: hardly any mail does. Nobody
  * waits for it. While the log takes no changes it waits in the outbox (outbox.ts), once for each announcement.
  */
+
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerDecider } from '#domain/pki/partners/partner.ts';
 import type { Announced } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
-import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 
-interface LearnPorts {
-  readonly models: ReadModels;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+interface LearnPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
-  readonly node: string;
-  readonly log: Log;
-  readonly nowMs: () => number;
 }
 
 /** Takes what came with a mail; the caller has seen that its signature is valid and its signer the sender. */
@@ -45,8 +39,7 @@ export function learner({ models, feed, ledger, outbox, node, log, nowMs }: Lear
     if (end === 'waits') kept.set(key, announcedIn(command));
     if (end !== 'recorded') return;
     kept.delete(key);
-    const { position } = await ledger.head();
-    await feed.reached(position);
+    await catchUp({ ledger, feed });
   }
 
   return (announced) => {

@@ -5,6 +5,7 @@ import { isNews } from '#domain/pki/certificates/certificate.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { catchUp } from '../context/context.ts';
 import type { MailName } from '../pipeline/contracts/discovered-keys.ts';
 
 const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones have below a hundred.
@@ -29,7 +30,7 @@ export function keptKeys({ models, feed, ledger, keeping }: KeptPorts) {
   return async (ids: readonly string[]): Promise<boolean> => {
     const underWay = ids.flatMap((id) => keeping.get(id) ?? []);
     if (underWay.length > 0) {
-      const recorded = Promise.all(underWay).then(async () => feed.reached((await ledger.head()).position));
+      const recorded = Promise.all(underWay).then(() => catchUp({ ledger, feed }));
       await Promise.race([recorded.catch(() => {}), wait(PATIENCE_MS, undefined, { ref: false })]);
     }
     return ids.every(isKept);

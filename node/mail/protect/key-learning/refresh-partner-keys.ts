@@ -4,10 +4,10 @@
  *
  * A key comes round every ROUND_MS, and is fetched when the last answer is older than NEWS_MS (node/pki/key-search/partner-key-search.ts).
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -22,18 +22,14 @@ export interface PartnerNewsPorts {
   readonly read: (job: NewsJob) => Promise<boolean>;
   /** Whether this gateway does it, of all that could. */
   readonly leads: () => Promise<boolean>;
-  readonly log: Log;
 }
 
-/** Gives the function that stops it; it resolves when nothing is under way. */
-export function watchPartnerNews(ports: PartnerNewsPorts): () => Promise<void> {
-  const { models, leads, log } = ports;
-  const stopped = new AbortController();
-  const { signal } = stopped;
+export function refreshPartnerKeysJob(ports: PartnerNewsPorts): Job {
+  const { models, leads } = ports;
   let round: KnownPartnerKey[] = [];
   let perLook = 0;
 
-  async function look(): Promise<void> {
+  async function run(signal: AbortSignal): Promise<void> {
     if (models.keySearch.search.sources.length === 0 || !(await leads())) return;
     if (round.length === 0) {
       round = keysInUse(models);
@@ -42,19 +38,7 @@ export function watchPartnerNews(ports: PartnerNewsPorts): () => Promise<void> {
     for (const key of round.splice(0, perLook)) if (!signal.aborted) await refresh(key, ports, signal);
   }
 
-  async function run(): Promise<void> {
-    while (!signal.aborted) {
-      await sleep(POLL_MS, undefined, { signal }).catch(() => {});
-      if (signal.aborted) return;
-      await look().catch((error: Error) => log.warn({ error: error.message }, 'no news of partners’ keys'));
-    }
-  }
-
-  const running = run();
-  return async () => {
-    stopped.abort();
-    await running;
-  };
+  return { name: 'refresh OpenPGP keys', intervalMs: POLL_MS, run };
 }
 
 async function refresh(

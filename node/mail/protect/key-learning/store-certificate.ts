@@ -4,6 +4,7 @@
  * Only what is fit for encryption and not known to be revoked, by a path to a trust anchor, and with the authorities of that path, which the next
  * judgement needs. Whether it is used, or stands behind one that is in use, is chosen in domain/pki/certificates/certificate-selection.ts.
  */
+
 import { randomUUID } from 'node:crypto';
 import { type CertificateCommand, isNews } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -11,24 +12,17 @@ import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cac
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { Announced } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
-import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { Learn } from './learn-capabilities.ts';
 import { cameWith, type Keeping } from './pending-keys.ts';
 
-interface KeepPorts {
-  readonly models: ReadModels;
+interface KeepPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly judge: Pick<CertificateJudge, 'pathToEncrypt'>;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
-  readonly node: string;
   readonly keeping: Keeping;
-  readonly log: Log;
-  readonly nowMs: () => number;
 }
 
 export function certificateKeeper(ports: KeepPorts): Learn {
@@ -47,8 +41,7 @@ export function certificateKeeper(ports: KeepPorts): Learn {
       const end = await ports.outbox.record({ of: 'certificate', ...recordOf(ports, certificate, reason) });
       if (end !== 'recorded') return;
     }
-    const { position } = await ports.ledger.head();
-    await ports.feed.reached(position);
+    await catchUp(ports);
     log.info({ address, mail: mail.spoolId }, 'kept the certificate of a partner');
   }
 

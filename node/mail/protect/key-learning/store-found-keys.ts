@@ -16,17 +16,12 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import { type CommandMeta, execute, isLogAway } from '#node/storage/ledger/execute.ts';
-import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import { catchUp, type ProtectContext } from '../context/context.ts';
 
-export interface KeepFoundPorts {
-  readonly models: ReadModels;
+export interface KeepFoundPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
   readonly judge: Pick<CertificateJudge, 'pathToEncrypt'>;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
-  readonly node: string;
-  readonly nowMs: () => number;
 }
 
 const ORIGINS = { wkd: 'wkd', hkp: 'hkp', vks: 'hkp', dane: 'dane', ldap: 'ldap' } as const;
@@ -60,8 +55,7 @@ async function keep(ports: KeepFoundPorts, found: FoundKeys): Promise<void> {
   try {
     for (const der of found.certificates) await keepCertificate(ports, found, source, der, meta);
     for (const key of found.openPgp) await keepOpenPgp(ports, found, key, source, meta);
-    const { position } = await ports.ledger.head();
-    await ports.feed.reached(position);
+    await catchUp(ports);
   } catch (error) {
     if (!isLogAway(error)) throw error;
     const message = `a key of ${found.address} was found, and the log takes no changes now`;

@@ -2,12 +2,12 @@
  * Keeps the OpenPGP key that came with a partner's mail, untrusted: an operator decides whether it is used. A newer copy of
  * a known key prolongs or revokes it, but binds it to no further address (domain/pki/keys/partner-key.ts).
  */
+
 import { randomUUID } from 'node:crypto';
 import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import type { ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import { cameWith, type Keeping } from './pending-keys.ts';
 
@@ -19,13 +19,9 @@ const UNSIGNED_MAX = 100;
 const UPDATE_MS = 86_400_000; // People prolong a key once a year.
 const UPDATES_MAX = 10_000; // Partners who prolong theirs on one day, many times over.
 
-interface KeepKeyPorts {
-  readonly models: ReadModels;
+interface KeepKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs' | 'log'> {
   readonly outbox: Pick<Outbox, 'record'>;
   readonly keeping: Keeping;
-  readonly node: string;
-  readonly log: Log;
-  readonly nowMs: () => number;
 }
 
 /** The caller has seen that the key names the address, and that its owner made all that is new in it. */

@@ -2,7 +2,6 @@
  * Tells the postmaster by mail what ends soon: what the gateway cannot renew by itself, and partners' certificates that no
  * other one follows; then the owners. Recorded first, so that of several gateways one sends it, once.
  */
-
 import { existsSync } from 'node:fs';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -17,7 +16,7 @@ import {
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import { type EndingParts, type EndingRow, endingsOf, needingYou } from '#node/pki/ca/expiries.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -29,30 +28,17 @@ const SHOWN_MAX = 200; // A mail, not a list of all partners: the page has that.
 
 interface NoticePorts extends EndingParts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'status'>;
-  readonly log: Log;
   readonly nowMs: () => number;
 }
 
-/** Now, and every hour. Gives the function that stops it; it resolves when what was recorded is told. */
-export function watchEndings(ports: NoticePorts): () => Promise<void> {
-  let running: Promise<void> = Promise.resolve();
-  const look = async (): Promise<void> => {
-    // At the first start `send` is still making the key of the queue.
+export function expiryNoticesJob(ports: NoticePorts): Job {
+  async function run(): Promise<void> {
+    // At the first start, `send` may not have created the queue key yet.
     if (!existsSync(ports.layout.queuePublicKey) || !(await ports.ledger.status()).writable) return;
     await tellEndings(ports);
     await tellOwners(ports);
-  };
-  const lookAgain = (): void => {
-    running = look().catch((error: Error) =>
-      ports.log.warn({ error: error.message }, 'what ends soon was not told'),
-    );
-  };
-  lookAgain();
-  const timer = setInterval(lookAgain, POLL_MS);
-  return async () => {
-    clearInterval(timer);
-    await running;
-  };
+  }
+  return { name: 'send expiry notices', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
 const nameOf = ({ id, name }: EndingRow): string => id ?? name;

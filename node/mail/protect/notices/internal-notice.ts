@@ -1,8 +1,7 @@
 /** A mail of the gateway about what ends soon, to somebody inside. */
-import { buildNotice } from '#domain/mail/notice.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
 import type { EndingParts } from '#node/pki/ca/expiries.ts';
-import { ownMails } from './system-mail.ts';
+import { noticePieces, ownMails } from './system-mail.ts';
 
 export interface EndingMail {
   readonly to: string;
@@ -22,15 +21,11 @@ export async function sendEndingMail(
     sender: null,
     to,
     zone: 'inside',
-    pieces: (messageId) =>
-      buildNotice({
-        from: `MAILER-DAEMON@${reportDomain(to, settings.hostname, models.people.organisationOf(to))}`,
-        to,
-        subject,
-        text: lines.join('\n'),
-        nowMs: atMs,
-        messageId,
-        kind: 'auto-generated',
-      }),
+    pieces: noticePieces(() => atMs, {
+      from: `MAILER-DAEMON@${reportDomain(to, settings.hostname, models.people.organisationOf(to))}`,
+      to,
+      subject,
+      text: lines.join('\n'),
+    }),
   });
 }

@@ -7,10 +7,12 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { type QueueHeader, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
 import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { isReport } from '#node/storage/queue/reports-to-sign.ts';
-import { openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { withSealedFile } from '../context/context.ts';
 import type { FinishOwnMail } from './system-mail.ts';
 
 const POLL_MS = 1000;
@@ -22,27 +24,23 @@ interface Ports {
   readonly log: Log;
 }
 
-/** Gives the function that stops it; it resolves when none is under way. */
-export function signReports({ layout, keys, finish, log }: Ports): () => Promise<void> {
+/** Call `close` after the job has stopped. */
+export function signReportsJob({ layout, keys, finish, log }: Ports): Job & { close(): unknown } {
   mkdirSync(layout.queueReports, { recursive: true, mode: FOLDER_MODE });
   let queue: QueueWriter | null = null; // Made at need: `send` may still be making the queue's key.
-  let running: Promise<void> | null = null;
 
   async function sign(path: string): Promise<void> {
-    const file = await openSealedFile<QueueHeader>(path, (box) => keys.openSealedKey({ box }));
-    try {
+    return withSealedFile(path, keys, async (file: OpenedFile<QueueHeader>) => {
       const { whole, parts } = partsOf(file.octets.chunks(), layout.scratch);
       const copy = { header: file.header, pieces: whole.chunks() };
       const isOurs = parts !== null && isReport(file.header, parts.header);
       if (!isOurs) log.warn({ queueId: file.header.queueId }, 'not signed: it is no report');
       queue ??= queueWriter(layout);
       await queue.write([isOurs ? await finish(copy) : copy]);
-    } finally {
-      file.close();
-    }
+    });
   }
 
-  async function look(): Promise<void> {
+  async function run(): Promise<void> {
     for (const name of readdirSync(layout.queueReports)) {
       if (queueIdOfFile(name) === null) continue;
       const path = join(layout.queueReports, name);
@@ -57,16 +55,5 @@ export function signReports({ layout, keys, finish, log }: Ports): () => Promise
     }
   }
 
-  const timer = setInterval(() => {
-    running ??= look()
-      .catch((error: Error) => log.warn({ error: error.message }, 'reports were not signed'))
-      .finally(() => {
-        running = null;
-      });
-  }, POLL_MS);
-  return async () => {
-    clearInterval(timer);
-    await running;
-    await queue?.close();
-  };
+  return { name: 'sign delivery reports', intervalMs: POLL_MS, run, close: () => queue?.close() };
 }

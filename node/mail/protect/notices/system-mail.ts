@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
+import { buildNotice } from '#domain/mail/notice.ts';
 import { finishCopy, type SigningPorts } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -87,3 +88,12 @@ export const finishOwnMail =
   (models: Pick<ReadModels, 'dkim' | 'people'>, ports: SigningPorts) =>
   (copy: QueueCopy): Promise<QueueCopy> =>
     finishCopy({ ...copy, writtenBy: 'gateway' }, mailSigning(models), ports);
+
+/** The `pieces` of an automatically generated plain text message. */
+export const noticePieces =
+  (
+    nowMs: () => number,
+    notice: Omit<Parameters<typeof buildNotice>[0], 'nowMs' | 'messageId' | 'kind'>,
+  ): OwnMail['pieces'] =>
+  (messageId) =>
+    buildNotice({ ...notice, nowMs: nowMs(), messageId, kind: 'auto-generated' });

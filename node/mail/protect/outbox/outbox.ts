@@ -8,7 +8,6 @@
  * Errors: `record` rejects with what is neither a refusal nor a log without changes. Beyond FACTS_MAX a fact is not kept
  *         and `full` is answered: what partners announce, they announce again.
  */
-
 import { z } from 'zod';
 import { type PdfPairCommand, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import {
@@ -36,6 +35,7 @@ import { type PartnerCommand, partnerDecider, partnerStream } from '#domain/pki/
 import type { Layout } from '#node/platform/config/layout.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute, isLogAway } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
@@ -59,7 +59,6 @@ export interface Outbox {
 export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbox {
   const file = new SyncedLines(layout.spoolOutbox);
   const waiting: Fact[] = file.read().flatMap((line) => factSchema.safeParse(line).data ?? []);
-  let emptying: Promise<void> | null = null;
   let adding: Promise<unknown> = Promise.resolve();
   onCount(waiting.length);
 
@@ -102,15 +101,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
     log.info({ facts: done, of: before }, 'what came about without a majority is recorded');
   }
 
-  const look = (): Promise<void> => {
-    emptying ??= empty()
-      .catch((error: Error) => log.error({ error: error.message }, 'outbox was not emptied'))
-      .finally(() => {
-        emptying = null;
-      });
-    return emptying;
-  };
-  const timer = setInterval(() => void look(), POLL_MS);
+  const flushing = startJobs(log, [{ name: 'flush outbox', intervalMs: POLL_MS, run: empty }]);
 
   return {
     holds,
@@ -125,8 +116,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
       }
     },
     async stop() {
-      clearInterval(timer);
-      await emptying;
+      await flushing.stop();
       await adding;
       await file.close();
     },
@@ -173,47 +163,26 @@ const factSchema = z.discriminatedUnion('of', [
 ]);
 export type Fact = z.infer<typeof factSchema>;
 
-/** A refusal is an end, too: the fact is not one any more. Rejects with the log's errors. */
-export async function recordFact(
-  ledger: Pick<LedgerPort, 'readStream' | 'append'>,
-  fact: Fact,
-): Promise<void> {
-  switch (fact.of) {
-    case 'partner': {
-      const { command } = fact;
-      await execute(ledger, partnerDecider, partnerStream(command.address), command, fact.meta);
-      return;
-    }
-    case 'certificate': {
-      const { command } = fact;
-      await execute(ledger, certificateDecider, certificateStream(command.sha256), command, fact.meta);
-      return;
-    }
-    case 'partner-key': {
-      const { command } = fact;
-      await execute(ledger, partnerKeyDecider, partnerKeyStream(command.fingerprint), command, fact.meta);
-      return;
-    }
-    case 'pdf-reply': {
-      const { sender, recipient } = fact.pair;
-      const stream = pdfRepliesStream(sender, recipient);
-      await execute(ledger, pdfRepliesDecider, stream, fact.command, fact.meta);
-      return;
-    }
-    case 'pdf-pair': {
-      const { sender, recipient } = fact.pair;
-      await execute(ledger, pdfPairDecider, pdfPairStream(sender, recipient), fact.command, fact.meta);
-      return;
-    }
-    case 'webmail-account': {
-      const { address, command } = fact;
-      await execute(ledger, webmailAccountDecider, webmailAccountStream(address), command, fact.meta);
-      return;
-    }
-    case 'pdf-session': {
-      const { sender, recipient } = fact.pair;
-      await execute(ledger, pdfSessionsDecider, pdfSessionStream(sender, recipient), fact.command, fact.meta);
-      return;
-    }
+/** A refusal counts as done: the fact no longer applies. Rejects with the errors of the event log. */
+export function recordFact(ledger: Pick<LedgerPort, 'readStream' | 'append'>, fact: Fact): Promise<unknown> {
+  const { of, command, meta } = fact;
+  switch (of) {
+    case 'partner':
+      return execute(ledger, partnerDecider, partnerStream(command.address), command, meta);
+    case 'certificate':
+      return execute(ledger, certificateDecider, certificateStream(command.sha256), command, meta);
+    case 'partner-key':
+      return execute(ledger, partnerKeyDecider, partnerKeyStream(command.fingerprint), command, meta);
+    case 'webmail-account':
+      return execute(ledger, webmailAccountDecider, webmailAccountStream(fact.address), command, meta);
+  }
+  const { sender, recipient } = fact.pair;
+  switch (of) {
+    case 'pdf-reply':
+      return execute(ledger, pdfRepliesDecider, pdfRepliesStream(sender, recipient), command, meta);
+    case 'pdf-pair':
+      return execute(ledger, pdfPairDecider, pdfPairStream(sender, recipient), command, meta);
+    case 'pdf-session':
+      return execute(ledger, pdfSessionsDecider, pdfSessionStream(sender, recipient), command, meta);
   }
 }

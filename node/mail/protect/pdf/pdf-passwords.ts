@@ -19,34 +19,28 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
+import { answerAddress, registerAddress, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import { type CommandMeta, execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
-import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { PdfOnline, PdfPasswordAnswer, PdfPasswordQuestion } from '../pipeline/contracts/requests.ts';
-import { answerAddress, registerAddress, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 
 /** Finds or makes the password of a PDF. */
 export type AnswerPdfPassword = (question: PdfPasswordQuestion) => Promise<PdfPasswordAnswer>;
 
-export interface PdfPasswordPorts {
-  readonly models: ReadModels;
-  readonly feed: Pick<ModelsFeed, 'reached'>;
+export interface PdfPasswordPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
   readonly keys: Pick<KeysPort, 'makePdfPassword' | 'sealPdfPassword' | 'sealToken' | 'signOrder'>;
   readonly pdfKeys: PdfKeysPort;
   readonly fetch: Pick<FetchPort, 'post'>;
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;
-  readonly node: string;
-  readonly nowMs: () => number;
-  readonly log: Log;
 }
 
 export function pdfPasswords(ports: PdfPasswordPorts): AnswerPdfPassword {
@@ -126,13 +120,13 @@ async function obey(
     const meta = metaOf(ports, 'reset by the sender', pair, spoolId);
     const command = { type: 'VoidPdfPassword', by: 'sender', at: meta.atMs } as const;
     await execute(ports.ledger, pdfPairDecider, pdfPairStream(pair.sender, pair.recipient), command, meta);
-    await caughtUp(ports);
+    await catchUp(ports);
   }
   if (commands.password === null || !policy.senderMayState) return null;
   const meta = metaOf(ports, 'stated by the sender', pair, spoolId);
   const given = { password: commands.password, origin: 'stated', spoolId } as const;
   const set = await setPassword(ports, policy, pair, given, meta);
-  await caughtUp(ports);
+  await catchUp(ports);
   if (set.kind === 'done') return null;
   const { refusal } = set;
   if (isProblem(refusal)) return refusal;
@@ -184,7 +178,7 @@ async function makePassword(
   const meta = metaOf(ports, 'first PDF', pair, spoolId);
   const made = await ensurePassword(ports, ports.models.pdf.policy, pair, spoolId, meta);
   if (made.kind === 'refused') throw new Error(`no password was made: ${made.refusal}`);
-  await caughtUp(ports);
+  await catchUp(ports);
   return made.password;
 }
 
@@ -217,7 +211,7 @@ export async function orderMessenger(
   const command = { type: 'RecordPdfHandOver', password: version, at: meta.atMs } as const;
   const { sender: from, recipient } = pair;
   const end = await ports.outbox.record({ of: 'pdf-pair', pair: { sender: from, recipient }, command, meta });
-  if (end === 'recorded') await caughtUp(ports);
+  if (end === 'recorded') await catchUp(ports);
   return true;
 }
 
@@ -240,7 +234,7 @@ async function invite(
     at: atMs,
   } as const;
   const done = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
-  await caughtUp(ports);
+  await catchUp(ports);
   const invitation = done.kind === 'done' ? done.state : null;
   if (invitation?.status !== 'open') throw new Error('an invitation that is not open');
   const link = invitation.spoolId === spoolId ? await invitationAddress(ports, invitation) : null;
@@ -297,9 +291,4 @@ async function replyTo(
     expiresAtMs,
   });
   return { address: answerAddress(policy.portalUrl ?? '', token), untilMs: expiresAtMs };
-}
-
-async function caughtUp({ ledger, feed }: PdfPasswordPorts): Promise<void> {
-  const { position } = await ledger.head();
-  await feed.reached(position);
 }

@@ -4,7 +4,6 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
 import { dayInWords } from '#domain/partners/pdf/date-format.ts';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
@@ -20,7 +19,8 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import { type CommandMeta, execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
 import type { OpenInvitation } from '#projections/pdf.ts';
-import { type FinishOwnMail, ownMails, type WriteOwnMail } from '../notices/system-mail.ts';
+import { catchUp } from '../context/context.ts';
+import { type FinishOwnMail, noticePieces, ownMails, type WriteOwnMail } from '../notices/system-mail.ts';
 import { invitationAddress, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
 
 export interface PdfMailings {
@@ -64,7 +64,7 @@ async function expire(ports: MailingPorts, { sender, recipient, since }: OpenInv
   const meta = metaOf(ports, 'the invitation has ended', stream, since);
   const command = { type: 'ExpirePdfInvitation', at: meta.atMs } as const;
   await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
-  await caughtUp(ports);
+  await catchUp(ports);
 }
 
 async function remind(ports: MailingPorts, invitation: OpenInvitation, write: WriteOwnMail): Promise<void> {
@@ -80,7 +80,7 @@ async function remind(ports: MailingPorts, invitation: OpenInvitation, write: Wr
   const meta = metaOf(ports, 'reminder', stream, since + number);
   const command = { type: 'RemindPdfPartner', number, at: meta.atMs } as const;
   const done = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
-  await caughtUp(ports);
+  await catchUp(ports);
   if (done.kind === 'refused' || done.events.length === 0) return;
   const { partnerLanguage: language } = languagesOf(ports.models, invitedBy, { sender, recipient });
   await write({
@@ -116,7 +116,7 @@ async function tellAgain(ports: MailingPorts, pair: PdfPair, write: WriteOwnMail
   const meta = metaOf(ports, 'told again', stream, asked);
   const command = { type: 'RecordPdfNotice', asked, at: meta.atMs } as const;
   const done = await execute(ports.ledger, pdfPairDecider, stream, command, meta);
-  await caughtUp(ports);
+  await catchUp(ports);
   if (done.kind === 'refused' || done.events.length === 0) return;
   const language = languagesOf(ports.models, sender, pair).senderLanguage;
   const { fromName, subject, text } = senderNotice({
@@ -138,21 +138,12 @@ async function tellAgain(ports: MailingPorts, pair: PdfPair, write: WriteOwnMail
     sender: null,
     to: sender,
     zone: 'inside',
-    pieces: (messageId) =>
-      buildNotice({
-        from: `MAILER-DAEMON@${reportDomain(sender, ports.hostname, ports.models.people.organisationOf(sender))}`,
-        fromName,
-        to: sender,
-        subject,
-        text,
-        nowMs: ports.nowMs(),
-        messageId,
-        kind: 'auto-generated',
-      }),
+    pieces: noticePieces(ports.nowMs, {
+      from: `MAILER-DAEMON@${reportDomain(sender, ports.hostname, ports.models.people.organisationOf(sender))}`,
+      fromName,
+      to: sender,
+      subject,
+      text,
+    }),
   });
-}
-
-async function caughtUp({ ledger, feed }: MailingPorts): Promise<void> {
-  const { position } = await ledger.head();
-  await feed.reached(position);
 }

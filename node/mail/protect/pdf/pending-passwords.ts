@@ -4,6 +4,7 @@
  *
  * Whoever records a reminder or a notice sends it: two gateways that look at the same moment send one.
  */
+
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,9 +13,8 @@ import { passwordInForce } from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { poll } from '#node/platform/runtime/poll.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
-import { errorCode } from '#node/storage/ledger/execute.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type HeldMail, releaseHeld, sealedOf } from '#node/storage/spool/hold-folder.ts';
 import type { FinishOwnMail } from '../notices/system-mail.ts';
@@ -34,21 +34,12 @@ export interface PdfWaitPorts extends PdfPasswordPorts {
   readonly ledger: PdfPasswordPorts['ledger'] & Pick<LedgerPort, 'status'>;
 }
 
-/** Gives the function that stops it; it resolves when nothing is under way any more. */
-export function watchPdfWaits(ports: PdfWaitPorts): () => Promise<void> {
+export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
   const mailings = pdfMailings(ports);
   const holds = heldWaits(ports.layout);
   const messengerTurns = backOff(ports.nowMs);
-  return poll(
-    POLL_MS,
-    () => lookOnce(ports, mailings, holds, messengerTurns),
-    // The next look tries again: everything here is idempotent.
-    (error) =>
-      ports.log.warn(
-        { error: error.message, code: errorCode(error) },
-        'waiting PDFs were not looked through',
-      ),
-  );
+  const run = (): Promise<void> => lookOnce(ports, mailings, holds, messengerTurns);
+  return { name: 'release messages that wait for a password', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
 async function lookOnce(

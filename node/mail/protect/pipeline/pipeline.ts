@@ -1,25 +1,17 @@
 /**
- * The mail line of `protect`: the one file that knows the order of the stages.
+ * The mail pipeline of `protect`. This is the only file that knows the order of the stages; each stage has a folder.
  *
- *   parse → classify → open → plan → stamp → protect → relay
+ *   parse → classify → decrypt → plan → rewrite → protect → enqueue
  *
- * Every exit is a value: mails go on, are returned, or are held. An exception is a bug (or a missing process, by its
- * `code`), and the mail stays spooled.
+ * The message trace records decrypt, rewrite and enqueue under their stored names: `open`, `stamp` and `relay`.
+ *
+ * Every outcome is a value: a message is queued, bounced or quarantined. An exception is a bug or, depending on its `code`, a
+ * temporary failure; the message then stays in the spool.
  */
-
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type {
-  ClassifiedMail,
-  OpenedMail,
-  ParsedMail,
-  PlannedMail,
-  ReceivedMail,
-} from '#domain/mail/stages.ts';
+import type { OpenedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
-import { pdfCommandWords } from '#domain/partners/pdf/subject-commands.ts';
-import type { CompiledRuleBook } from '#domain/policy/compile.ts';
-import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import { readDone } from '#node/cluster/shadow/done-recipients.ts';
 import {
   finishing,
@@ -27,40 +19,31 @@ import {
   type MailAuthentication,
   mailAuthentication,
 } from '#node/mail/dkim/mail-authentication.ts';
-import { keepTlsReport } from '#node/mail/protect/tls-received/store-report.ts';
 import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import { classify, keysToFind } from './classify/classify.ts';
-import { findKeys } from './classify/find-keys.ts';
 import { knownRuleBooks } from './classify/rule-set-cache.ts';
+import { classifyWithKeys, withAuthentication } from './classify/stage.ts';
 import type { LeavingQueue, LinePorts, LineSettings, MakePdf, SpooledJob } from './contracts/ports.ts';
-import type { MailReport, RecipientReport } from './contracts/report.ts';
+import { type MailReport, quarantineReport } from './contracts/report.ts';
 import {
   type Ask,
   type AskFacts,
-  type FactsAnswer,
   type Known,
   type PolicySnapshot,
   ruleBookOf,
 } from './contracts/requests.ts';
-import { openMail } from './decrypt/decrypt.ts';
-import { relayMail } from './enqueue/enqueue.ts';
+import { decryptMail } from './decrypt/decrypt.ts';
+import { type Relayed, relayMail } from './enqueue/enqueue.ts';
 import { sendBackMail } from './enqueue/manual-bounce.ts';
 import { passUnchanged } from './enqueue/pass-through.ts';
 import { holdMail } from './enqueue/quarantine.ts';
 import { parseMail } from './parse/parse.ts';
-import { answerChallenge } from './plan/acme-challenge.ts';
-import { keepQuarantined, openRecipients } from './plan/adopted-message.ts';
-import { decideMail, planMail } from './plan/decide.ts';
-import { bounceAmbiguousReset } from './plan/password-reset.ts';
-import { waitForLookups, waitForPeople, withFailedLookups } from './plan/pending-lookups.ts';
-import { makeKeys } from './plan/provision-keys.ts';
-import { answerTakeBack } from './plan/recall.ts';
+import { openRecipients } from './plan/adopted-message.ts';
+import { planDelivery } from './plan/plan.ts';
 import { protectMail } from './protect/protect.ts';
-import { askMailboxes, askPdfPasswords } from './rewrite/passwords.ts';
-import { type StampPolicy, stampMail } from './rewrite/rewrite.ts';
+import { rewriteMail, subjectCommands } from './rewrite/rewrite.ts';
 import { spoolBoxes } from './spool-key-cache.ts';
 
 const NOTHING: ReadonlySet<string> = new Set();
@@ -129,153 +112,75 @@ interface Asking extends Pick<MailAuthentication, 'check'> {
 }
 
 async function runStages(
-  mail: ReceivedMail,
-  again: boolean,
+  received: ReceivedMail,
+  isRetry: boolean,
   ports: LinePorts,
   { askFacts, check }: Asking,
 ): Promise<LineEnd> {
-  const watch = stopwatch();
-  const parsed = parseMail(mail);
-  watch.mark('parse');
-  if (parsed.kind === 'failed') {
-    const reason = `${parsed.name}: ${parsed.detail}`;
-    return { report: await holdWhole(mail, ports, reason, watch), record: null };
-  }
-  const found = await classifyWithKeys(parsed.mail, ports, askFacts);
-  const { facts, policy } = found;
-  const unchanged = mail.header.session.cloud ? await passUnchanged(found.mail, facts, ports) : null;
-  if (unchanged) return { report: unchanged, record: null };
-  const classified = withResults(found.mail, await check(mail));
-  keepTlsReport(classified, ports.settings.layout, Date.now());
-  const bookOf = (recipient: string): CompiledRuleBook => found.policyOf(recipient).book;
-  watch.mark('classify');
-  const own = withRecipientsOf(mail.header, facts);
-  const opened: OpenedMail = await openMail(classified, own, (recipient) => bookOf(recipient).book, ports);
-  watch.mark('open');
-  const decided = decideMail(opened, found, ports.settings.recordsDecisions);
-  const current = keepQuarantined(decided.plans, ports.left);
-  waitForPeople(current, mail.header.session.receivedAtMs, Date.now());
-  const waitedMs = Date.now() - (mail.header.releasedAtMs ?? mail.header.session.receivedAtMs);
-  const due = waitForLookups(current, waitedMs, ports.settings.lookups?.waitMs ?? 0);
-  const { plans: left, notices } = await answerChallenge(opened, due, ports);
-  const plans = bounceAmbiguousReset(opened, await answerTakeBack(opened, left, ports), facts);
-  const planned: PlannedMail = { ...opened, plans: await makeKeys(plans, mail.header.session.zone, ports) };
-  watch.mark('plan');
-  const stampPolicy = stampPolicyOf(found);
-  const commands = allCommands(policy, facts);
-  const passwords = await askPdfPasswords(planned, facts, commands, ports);
-  const mailboxes = await askMailboxes(planned, facts, ports);
-  const stamped = await stampMail(planned, { passwords, mailboxes }, facts, stampPolicy, ports);
-  watch.mark('stamp');
-  const done = await protectMail(stamped, facts, commands, ports);
-  watch.mark('protect');
-  const queued = await relayMail({ ...done, notices: [...done.notices, ...notices] }, again, ports);
-  watch.mark('relay');
-  const { spoolId } = mail.header;
-  const messageId = firstValue(classified.entity.header, 'message-id');
-  const report: MailReport = {
-    spoolId,
-    messageId: messageId ?? '',
+  const timer = stopwatch();
+
+  const parsed = parseMail(received);
+  timer.mark('parse');
+  if (parsed.kind === 'failed')
+    return quarantineUnparsed(received, `${parsed.name}: ${parsed.detail}`, ports, timer);
+
+  const known = await classifyWithKeys(parsed.mail, askFacts, ports);
+  const { facts, policy } = known;
+  const passedThrough = received.header.session.cloud && (await passUnchanged(known.mail, facts, ports));
+  if (passedThrough) return { report: passedThrough, record: null };
+  const classified = withAuthentication(known.mail, await check(received), ports);
+  timer.mark('classify');
+
+  const decrypted = await decryptMail(classified, known, ports);
+  timer.mark('open');
+
+  const { mail: planned, notices, record } = await planDelivery(decrypted, known, ports);
+  timer.mark('plan');
+
+  const rewritten = await rewriteMail(planned, known, ports);
+  timer.mark('stamp');
+
+  const outgoing = await protectMail(rewritten, facts, subjectCommands(policy, facts), ports);
+  timer.mark('protect');
+
+  const queued = await relayMail({ ...outgoing, notices: [...outgoing.notices, ...notices] }, isRetry, ports);
+  timer.mark('relay');
+
+  return { report: buildReport(decrypted, known, queued, timer), record };
+}
+
+function buildReport(
+  mail: OpenedMail,
+  { facts, policy }: Known<PolicySnapshot>,
+  queued: Relayed,
+  { stages }: Stopwatch,
+): MailReport {
+  return {
+    spoolId: mail.header.spoolId,
+    messageId: firstValue(mail.entity.header, 'message-id') ?? '',
     sender: mail.header.envelope.sender,
     sizeBytes: mail.octets.sizeBytes,
     position: facts.position,
     ruleBookPosition: policy.position,
-    verdict: worstVerdict(opened),
-    ...(classified.checked && { checks: classified.checked.words }),
+    verdict: worstVerdict(mail),
+    ...(mail.checked && { checks: mail.checked.words }),
     recipients: queued.recipients.map((r) => ({ ...r, ruleBook: ruleBookOf(facts, r.recipient) })),
     ...(queued.reports.length > 0 ? { reports: queued.reports } : {}),
-    stages: watch.stages,
+    stages,
   };
-  return { report, record: decided.record };
 }
 
-/** What the rules know of it, too. */
-const withResults = (mail: ClassifiedMail, checked: CheckedMail | null): ClassifiedMail =>
-  checked ? { ...mail, checked, facts: { ...mail.facts, authentication: checked.words } } : mail;
-
-/** With those about passwords. */
-const allCommands = (
-  { commands }: PolicySnapshot,
-  { pdfPolicy, webmailReset }: FactsAnswer,
-): ReadonlySet<string> =>
-  new Set([
-    ...commands,
-    ...pdfCommandWords(pdfPolicy.commands),
-    ...(webmailReset === undefined ? [] : [webmailReset]),
-  ]);
-
-const stampPolicyOf = ({ facts, policy, policyOf }: Known<PolicySnapshot>): StampPolicy => ({
-  commands: (recipient) => allCommands(policyOf(recipient), facts),
-  autocrypt: policy.book.book.autocrypt ?? true,
-  detachKeys: (recipient) => policyOf(recipient).book.book.detachKeys ?? false,
-  unpackWinmail: (recipient) => policyOf(recipient).book.book.unpackWinmail,
-});
-
-/** Nothing is opened with the keys of people whom only a rule names. */
-function withRecipientsOf({ envelope }: SpoolHeader, facts: FactsAnswer): FactsAnswer {
-  const own = new Set(envelope.recipients.map(({ address }) => address));
-  return { ...facts, recipients: facts.recipients.filter(({ address }) => own.has(address)) };
-}
-
-/** Keys that a rule asks for and that nobody here knows are looked for first. */
-async function classifyWithKeys(
-  parsed: ParsedMail,
-  { ask, settings }: LinePorts,
-  askFacts: AskFacts<PolicySnapshot>,
-): ReturnType<typeof classify<PolicySnapshot>> {
-  const askPeople = (addresses: readonly string[]): Promise<null> => ask('people', { addresses });
-  const first = await classify(parsed, askFacts, askPeople);
-  const bookOf = (recipient: string): CompiledRuleBook => first.policyOf(recipient).book;
-  // Before it is opened, and keys are looked for: while a directory is silent, many may wait.
-  if (isInDoubt(first.mail))
-    waitForPeople(planMail(first.mail, bookOf), parsed.header.session.receivedAtMs, Date.now());
-  const wanted = keysToFind(first.mail, bookOf);
-  const messageId = firstValue(parsed.entity.header, 'message-id');
-  const name = { spoolId: parsed.header.spoolId, messageId };
-  const { mayHaveChanged, failed } = await findKeys(wanted, name, Date.now(), ask);
-  const known = mayHaveChanged ? await classify(parsed, askFacts, askPeople) : first;
-  const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
-  return { ...known, mail: withFailedLookups(known.mail, failed, allowsUnencrypted) };
-}
-
-const isInDoubt = ({ facts, recipientFacts }: ClassifiedMail): boolean =>
-  facts.senderPerson?.unknown !== undefined ||
-  [...recipientFacts.values()].some(({ person }) => person?.unknown !== undefined);
-
-/** A mail whose structure cannot be read is not passed on unread: a person decides. */
-async function holdWhole(
-  mail: ReceivedMail,
-  ports: LinePorts,
+/** A message whose structure cannot be parsed is never relayed unexamined: an administrator decides. */
+async function quarantineUnparsed(
+  { header, octets }: ReceivedMail,
   reason: string,
-  watch: Stopwatch,
-): Promise<MailReport> {
-  const { envelope, spoolId } = mail.header;
-  await holdMail(ports.settings.layout, mail.header, mail.octets, envelope.recipients, {
-    reason,
-    waitsFor: [],
-  });
-  watch.mark('relay');
-  const recipients = envelope.recipients.map(
-    (r): RecipientReport => ({
-      recipient: r.address,
-      rule: null,
-      reasons: [reason],
-      end: 'hold',
-      why: reason,
-      copies: [],
-    }),
-  );
-  return {
-    spoolId,
-    messageId: '',
-    sender: envelope.sender,
-    sizeBytes: mail.octets.sizeBytes,
-    position: '',
-    ruleBookPosition: '',
-    verdict: NO_PROTECTION,
-    recipients,
-    stages: watch.stages,
-  };
+  ports: LinePorts,
+  timer: Stopwatch,
+): Promise<LineEnd> {
+  await holdMail(ports.settings.layout, header, octets, header.envelope.recipients, { reason, waitsFor: [] });
+  timer.mark('relay');
+  const report = quarantineReport(header.spoolId, header.envelope, octets.sizeBytes, reason);
+  return { report: { ...report, stages: timer.stages }, record: null };
 }
 
 /** For the trace: one verdict for the mail, the least good of its versions. */

@@ -2,12 +2,14 @@
  * Writes into a held mail what an operator wants of it: which rule it passes from now on (SpoolHeader.pastRules), or that it
  * goes back to its sender (SpoolHeader.sendBack). Durable when resolved.
  */
+
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { type HoldReason, holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { BEING_RETURNED, type ReleaseWish, sealedOf } from '#node/storage/spool/hold-folder.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
+import { withSealedFile } from '../context/context.ts';
 
 export async function writeWish(
   layout: Layout,
@@ -15,17 +17,12 @@ export async function writeWish(
   holdId: string,
   wish: ReleaseWish,
 ): Promise<void> {
-  const file = await openSealedFile<SpoolHeader>(sealedOf(layout, holdId), (box) =>
-    keys.openSealedKey({ box }),
-  );
-  try {
+  return withSealedFile(sealedOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
     const { octets } = file;
     const { header, why } = asWished(file.header, wish);
     // The same recipients of the same mail are the same hold: it is put over itself.
     await holdMail(layout, header, octets, header.envelope.recipients, why);
-  } finally {
-    file.close();
-  }
+  });
 }
 
 /** The last wish counts: a mail that was to be returned is not, once somebody wants it to be processed. */

@@ -11,8 +11,7 @@ import { CLIENT_KEY_MISSING } from '#domain/policy/encryption.ts';
 import { isSignMethod, type Method, type SignMethod } from '#domain/policy/facts.ts';
 import { PERSON_UNKNOWN } from '#domain/policy/plan-in-doubt.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
   askedReleases,
   BEING_RETURNED,
@@ -25,13 +24,13 @@ import {
   releaseWish,
 } from '#node/storage/spool/hold-folder.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { ProtectContext } from '../context/context.ts';
 import type { FactsAnswer, FactsQuestion } from '../pipeline/contracts/requests.ts';
 
 const POLL_MS = 500; // An operator who asks for a mail sees it move.
 const RECHECK_MS = 5 * 60_000;
 
-export interface HeldWatchPorts {
-  readonly layout: Layout;
+export interface HeldWatchPorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 'log'> {
   /** Grows with the log, and when recipients are split off to wait for a lookup. */
   readonly position: () => bigint;
   /** By which methods this recipient of it can be written to now; `toClient`: so that the own mail program opens it. */
@@ -46,18 +45,13 @@ export interface HeldWatchPorts {
   readonly areKnown: (addresses: readonly string[]) => Promise<boolean>;
   /** Writes into the held mail which rule is not to hold it again, or that it goes back. */
   readonly writeWish: (holdId: string, wish: ReleaseWish) => Promise<void>;
-  readonly nowMs: () => number;
-  readonly log: Log;
 }
 
-/** Gives the function that stops it; resolves when the last look is over. */
-export function watchHeld(ports: HeldWatchPorts): () => Promise<void> {
+export function releaseJob(ports: HeldWatchPorts): Job {
   let seen: bigint | null = null;
   let lookedMs = 0;
-  let running: Promise<void> = Promise.resolve();
-  let busy = false;
 
-  async function look(): Promise<void> {
+  async function run(): Promise<void> {
     for (const holdId of askedReleases(ports.layout)) {
       if (await isReady(ports, holdId)) release(ports, holdId, 'asked for');
     }
@@ -72,19 +66,7 @@ export function watchHeld(ports: HeldWatchPorts): () => Promise<void> {
     seen = allDone ? position : null; // What is busy has its turn at the next look.
   }
 
-  const timer = setInterval(() => {
-    if (busy) return;
-    busy = true;
-    running = look()
-      .catch((error: Error) => ports.log.error({ error: error.message }, 'held mails not looked at'))
-      .finally(() => {
-        busy = false;
-      });
-  }, POLL_MS);
-  return async () => {
-    clearInterval(timer);
-    await running;
-  };
+  return { name: 'release quarantined messages', intervalMs: POLL_MS, run };
 }
 
 /** False: not now, or never. */

@@ -7,11 +7,13 @@
  *
  * On any gateway, a request first brings `receive-policy.json` up to date, so that a domain or user that was just added is not rejected.
  */
+
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { LogStatus } from '#consensus/event-log.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { serveValue } from '#node/platform/ipc/value-socket.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const POLL_MS = 1000;
@@ -25,28 +27,24 @@ export async function tellPolicyUntil(
   refreshPolicy: () => Promise<void>,
   log: Log,
 ): Promise<() => Promise<void>> {
-  let stopped = false;
   let untilMs = 0;
   const complain = (error: Error): void =>
     log.error({ error: error.message }, 'recipients cannot be refused for good');
-  const look = async (): Promise<void> => {
+  const run = async (signal: AbortSignal): Promise<void> => {
     const atMs = Date.now();
     const status = await statusOf().catch(() => null);
-    if (stopped || status === null) return;
+    if (signal.aborted || status === null) return;
     if (status.mode === 'single') return rmSync(path, { force: true });
     // Earlier versions read the time in it.
     if (!existsSync(path)) writeFileSync(path, '0', { mode: 0o640 });
     if (isAllHere(status, models.position)) untilMs = atMs + LASTS_MS;
   };
-  void look().catch(complain);
+  const jobs = startJobs(log, [
+    { name: 'renew recipient policy lease', intervalMs: POLL_MS, run, runAtStart: true, detached: true },
+  ]);
   const respond = (): Promise<string> => refreshPolicy().then(() => String(untilMs));
   const socket = await serveValue(policyUntilSocket, respond, complain);
-  const timer = setInterval(() => void look().catch(complain), POLL_MS);
-  return () => {
-    stopped = true;
-    clearInterval(timer);
-    return socket.close();
-  };
+  return async () => void (await Promise.all([jobs.stop(), socket.close()]));
 }
 
 function isAllHere({ obstacle, quorumHead }: LogStatus, position: bigint): boolean {

@@ -1,41 +1,141 @@
-/** Tells `receive` something of the log by a file: there is no other way from here to there. */
-import { renameSync, writeFileSync } from 'node:fs';
+/** Publishes configuration from the event log to `receive`. Files are the only channel to that process; their formats are stable. */
+
+import { X509Certificate } from 'node:crypto';
+import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
+import { ruledRecipients } from '#domain/policy/ruled-recipients.ts';
+import type { RecipientCheck } from '#domain/users/mail-domain.ts';
+import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const CHECK_MS = 500; // What an operator changes counts half a second later.
 
-export interface PublishedFile {
-  /** Writes a pending change now. */
-  flush(): void;
-  stop(): void;
-}
-
-/** Written as a whole, and anew when its text changes. */
-export function tellReceive(
-  path: string,
+export function receiveConfigJob(
+  layout: Layout,
   models: ReadModels,
   log: Log,
-  textOf: (models: ReadModels) => string,
-): PublishedFile {
-  let toldAt: bigint | null = null;
-  let told = '';
-  const tell = (): void => {
-    if (models.position === toldAt) return;
-    const position = models.position;
-    const text = textOf(models);
-    try {
-      if (text !== told) {
-        writeFileSync(`${path}.tmp`, text, { mode: 0o640 });
-        renameSync(`${path}.tmp`, path);
-        told = text;
+): Job & { publishRecipients(): void } {
+  /** Returns a function that rewrites the file if its content has changed. */
+  function publisher(path: string, contentOf: (models: ReadModels) => object): () => void {
+    let publishedAt: bigint | null = null;
+    let published = '';
+    return () => {
+      const { position } = models;
+      if (position === publishedAt) return;
+      const text = JSON.stringify(contentOf(models));
+      try {
+        if (text !== published) replaceFile(path, text, 0o640);
+        published = text;
+        publishedAt = position;
+      } catch (error) {
+        log.error({ path, error: (error as Error).message }, 'cannot write configuration for receive');
       }
-      toldAt = position;
-    } catch (error) {
-      log.error({ path, error: (error as Error).message }, 'not told to the receiving process');
-    }
+    };
+  }
+  const publishRecipients = publisher(layout.receivePolicy, recipientPolicyOf);
+  const publishDevices = publisher(layout.receiveDevices, devicesFileOf);
+  const publishRules = publisher(layout.receiveConnectionRules, ({ door: { rules, limits } }) => ({
+    v: 1,
+    rules,
+    limits,
+  }));
+  function run(): void {
+    publishRecipients();
+    publishDevices();
+    publishRules();
+  }
+  return {
+    name: 'publish configuration for receive',
+    intervalMs: CHECK_MS,
+    run,
+    runAtStart: true,
+    publishRecipients,
   };
-  tell();
-  const timer = setInterval(tell, CHECK_MS);
-  return { flush: tell, stop: () => clearInterval(timer) };
 }
+
+/** A storage format, read by `receive`. */
+interface ReceivePolicy {
+  readonly v: 1;
+  readonly domains: readonly string[];
+  readonly checks: Readonly<Record<string, RecipientCheck>>;
+  /** Those of domains where only known people get mail. */
+  readonly people: readonly string[];
+  /** Patterns: the recipients that the common rules serve. */
+  readonly ruled: readonly string[];
+  /** The same of organisations with rules of their own, whose domains the common ones say nothing about. */
+  readonly ownRules: readonly { readonly domains: readonly string[]; readonly ruled: readonly string[] }[];
+}
+
+/**
+ * Tells `receive` whose mail it takes from outside.
+ *
+ * Written anew when something of it changes: our mail domains, how recipients in them are judged, the people where only
+ * known ones get mail, and the recipients that rules serve without a mailbox. Whoever else is named from outside is
+ * refused before the mail is taken, so that the gateway is no relay and sends no backscatter.
+ */
+function recipientPolicyOf({
+  people,
+  policy,
+  organisations,
+  deputies,
+  directory,
+}: ReadModels): ReceivePolicy {
+  const domains = [...people.domains()].sort((a, b) => (a.domain < b.domain ? -1 : 1));
+  const known = new Set(domains.filter((d) => d.recipientCheck === 'people').map((d) => d.domain));
+  const addresses = new Set<string>();
+  if (known.size > 0) {
+    for (const { address } of people.people()) addresses.add(address.toLowerCase());
+    // Mail still comes for names of before a marriage, and for colleagues who have left and have a successor.
+    for (const address of people.formerAddresses()) addresses.add(address.toLowerCase());
+    for (const { address } of deputies.all())
+      for (const one of [address, ...directory.addressesOfAccount(address).former])
+        addresses.add(one.toLowerCase());
+  }
+  return {
+    v: 1,
+    domains: domains.map(({ domain }) => domain),
+    checks: Object.fromEntries(domains.map(({ domain, recipientCheck }) => [domain, recipientCheck])),
+    people: [...addresses].filter((address) => known.has(address.slice(address.lastIndexOf('@') + 1))).sort(),
+    ruled: policy.published ? ruledRecipients(policy.published.book) : [],
+    ownRules: organisations.names().flatMap((name) => {
+      const own = policy.of(name).published;
+      const theirs = domains.filter(({ organisation }) => organisation === name);
+      return own ? [{ domains: theirs.map(({ domain }) => domain), ruled: ruledRecipients(own.book) }] : [];
+    }),
+  };
+}
+
+/** Tells `receive` which devices prove that they are inside, and by what. */
+function devicesFileOf({ devices, certificates: known }: ReadModels): DevicesFile {
+  const isRevoked = (one: DeviceCertificate): boolean =>
+    one.by === 'fingerprint' && known.get(one.sha256)?.status === 'revoked';
+  const on = devices.all().filter(({ isOn }) => isOn);
+  const authorities = on.flatMap(({ certificates }) =>
+    certificates.flatMap((one) => (one.by === 'name' && one.authority !== 'public' ? [one.authority] : [])),
+  );
+  return {
+    v: 1,
+    devices: on.map(({ name, settings, passwords, certificates }) => ({
+      name,
+      senders: settings.senders,
+      peers: settings.peers,
+      byAddress: settings.byAddress,
+      mailsPerHour: settings.mailsPerHour,
+      endsAtMs: settings.endsAtMs,
+      passwords: passwords.map(({ verifier, untilMs }) => ({ verifier, untilMs })),
+      certificates: certificates.filter((one) => !isRevoked(one)).map(toldCertificate),
+    })),
+    authorities: [...new Set(authorities)].sort(),
+  };
+}
+
+const toldCertificate = (one: DeviceCertificate): DeviceCertificate =>
+  one.by === 'fingerprint' || one.authority === 'public'
+    ? one
+    : { ...one, authority: fingerprintOf(one.authority) };
+
+const fingerprintOf = (pem: string): string =>
+  new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();

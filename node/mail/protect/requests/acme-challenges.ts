@@ -2,6 +2,7 @@
  * Which order of a certificate a challenge mail belongs to, and what to answer. All of it is in the log, so that it does not
  * matter which gateway the mail comes to; the log also knows that it was answered, so that a second copy is not.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { issuerOfAddress } from '#domain/pki/certificates/external-issuers.ts';
@@ -20,18 +21,15 @@ import {
 } from '#node/pki/ca/connectors/acme-order.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import type { ProtectContext } from '../context/context.ts';
 
 const RECORD_MS = 15_000; // The mail may be faster than the record of the order that it belongs to.
 const POLL_MS = 250;
 
-interface ChallengePorts {
-  readonly models: ReadModels;
+interface ChallengePorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
   /** Resolves when the read models show all that is in the log. */
   readonly seen: () => Promise<void>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly node: string;
-  readonly nowMs: () => number;
 }
 
 export interface ChallengeAnswers {

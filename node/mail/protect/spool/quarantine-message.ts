@@ -4,11 +4,10 @@
  * A file that cannot be read goes aside as it is: nothing of it is lost, an operator is told, and it is not tried for
  * ever. When the disk was mended or a key is back, it can be released like any other.
  */
+
 import { renameSync, statSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { readDone } from '#node/cluster/shadow/done-recipients.ts';
-import type { MailReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { openRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -18,6 +17,7 @@ import { damagedHoldId, sealedOf, writeSidecar } from '#node/storage/spool/hold-
 import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
+import { type MailReport, quarantineReport } from '../pipeline/contracts/report.ts';
 import type { EndMail } from './finish-message.ts';
 
 interface HoldPorts {
@@ -89,24 +89,7 @@ function tell(
   reason: string,
   { journal, nowMs }: HoldPorts,
 ): MailReport {
-  const report: MailReport = {
-    spoolId: job.spoolId,
-    messageId: '',
-    sender: header?.envelope.sender ?? null,
-    sizeBytes,
-    position: '',
-    ruleBookPosition: '',
-    verdict: NO_PROTECTION,
-    recipients: (header?.envelope.recipients ?? []).map((r) => ({
-      recipient: r.address,
-      rule: null,
-      reasons: [reason],
-      end: 'hold',
-      why: reason,
-      copies: [],
-    })),
-    stages: [],
-  };
+  const report = quarantineReport(job.spoolId, header?.envelope ?? null, sizeBytes, reason);
   journal.write({ atMs: nowMs(), event: 'decided', ...report });
   return report;
 }

@@ -17,8 +17,9 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { boundsOf, dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
+import type { ProtectContext } from '../context/context.ts';
 import { type ReportFacts, reportBody, submitterOf } from './report-body.ts';
 import { reportMail } from './report-mail.ts';
 
@@ -36,30 +37,15 @@ const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
 const doneSchema = z.object({ day: z.string(), domains: z.array(z.string()) });
 
-export interface TlsReportPorts {
-  readonly settings: Settings;
-  readonly layout: Layout;
+export interface TlsReportPorts extends Pick<ProtectContext, 'settings' | 'layout' | 'nowMs' | 'log'> {
   readonly fetch: Pick<FetchPort, 'askDns' | 'post'>;
   readonly write: WriteOwnMail;
-  readonly nowMs: () => number;
-  readonly log: Log;
 }
 
-/** Gives the function that stops it. */
-export function keepSendingTlsReports(ports: TlsReportPorts): () => void {
-  if (ports.settings.send.tlsReports === undefined) return () => {};
-  let isBusy = false;
-  const look = async (): Promise<void> => {
-    if (isBusy || !existsSync(ports.layout.queuePublicKey)) return; // At the first start `send` still makes it.
-    isBusy = true;
-    await sendTlsReports(ports).catch((error: Error) =>
-      ports.log.warn({ error: error.message }, 'reports on TLS were not sent'),
-    );
-    isBusy = false;
-  };
-  void look();
-  const timer = setInterval(() => void look(), POLL_MS);
-  return () => clearInterval(timer);
+export function tlsReportsJob(ports: TlsReportPorts): Job {
+  // At the first start, `send` may not have created the queue key yet.
+  const run = (): unknown => existsSync(ports.layout.queuePublicKey) && sendTlsReports(ports);
+  return { name: 'send TLS reports', intervalMs: POLL_MS, run, runAtStart: true, detached: true };
 }
 
 /** Those of yesterday that are due and not sent yet. */

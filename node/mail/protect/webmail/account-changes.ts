@@ -5,9 +5,7 @@
  * One gateway does it. A change is written down as told when it is queued: after a crash in between it is told again, which changes
  * nothing at the servers.
  */
-
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
 import {
   type AccountMail,
   invitationMail,
@@ -20,7 +18,6 @@ import {
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
-import { type FinishOwnMail, type OwnMail, ownMailCopy } from '#node/mail/protect/notices/system-mail.ts';
 import { invitationLink } from '#node/partners/webmail/protocol/invitation-link.ts';
 import {
   mailboxRecord,
@@ -28,11 +25,13 @@ import {
   queueMailboxRecord,
 } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { poll } from '#node/platform/runtime/poll.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
-import { errorCode, execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
+import { execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
+import { catchUp } from '../context/context.ts';
+import { type FinishOwnMail, noticePieces, type OwnMail, ownMailCopy } from '../notices/system-mail.ts';
 import type { HandOverPorts } from './hand-over-password.ts';
 
 const POLL_MS = 1000; // Whoever was told a new password on the telephone signs in at once.
@@ -47,17 +46,9 @@ export interface ChangePorts
   readonly leads: () => Promise<boolean>;
 }
 
-/** Gives the function that stops it; it resolves when nothing is under way any more. */
-export function watchAccountChanges(ports: ChangePorts): () => Promise<void> {
-  return poll(
-    POLL_MS,
-    () => tellAccountChanges(ports),
-    (error) =>
-      ports.log.warn(
-        { error: error.message, code: errorCode(error) },
-        'changes of webmail accounts not told',
-      ),
-  );
+export function accountChangesJob(ports: ChangePorts): Job {
+  const run = (): Promise<void> => tellAccountChanges(ports);
+  return { name: 'publish webmail account changes', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
 type Due = 'expire' | 'tell' | 'remind';
@@ -117,7 +108,7 @@ async function record(
     atMs: command.at,
   };
   await execute(ledger, webmailAccountDecider, webmailAccountStream(address), command, meta);
-  await feed.reached((await ledger.head()).position);
+  await catchUp({ ledger, feed });
 }
 
 /** The record goes first: a link leads to a mailbox that is there. */
@@ -151,11 +142,7 @@ async function mailFor(
     ...(isInvitation && isKnown ? { kind: 'mail', sender } : { kind: 'notice', sender: null }),
     to: address,
     zone: 'outside',
-    pieces: (messageId) =>
-      buildNotice({
-        ...{ from: sender, to: address, ...what, nowMs: ports.nowMs(), messageId },
-        kind: 'auto-generated',
-      }),
+    pieces: noticePieces(ports.nowMs, { from: sender, to: address, ...what }),
   };
   const { header, pieces } = await ownMailCopy(mail, ports);
   return { header, mail: Buffer.concat([...pieces]).toString('base64') };

@@ -1,7 +1,9 @@
 /** Hands the password of a webmail account to the messenger, where the policy has one (docs/guides/pdfmail.md); recorded once. */
+
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
+import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { AccountPorts } from '#node/partners/webmail-accounts/new-password.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -10,7 +12,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { catchUp } from '../context/context.ts';
 
 export interface HandOverPorts extends AccountPorts {
   readonly models: ReadModels;
@@ -61,6 +63,6 @@ export async function isHandedOver(
   }
   const command = { type: 'RecordWebmailHandOver', password, at: meta.atMs } as const;
   const end = await ports.outbox.record({ of: 'webmail-account', address, command, meta });
-  if (end === 'recorded') await ports.feed.reached((await ports.ledger.head()).position);
+  if (end === 'recorded') await catchUp(ports);
   return true;
 }

@@ -8,7 +8,6 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { gather } from '#domain/formats/mime/text.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
 import { ownKeyNotice } from '#domain/partners/webmail/notices.ts';
 import { KEY_FILE_BYTES_MAX, type WrittenHeader } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
@@ -17,23 +16,20 @@ import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-ke
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
+import { type ProtectContext, withSealedFile } from '../context/context.ts';
+import { noticePieces, type WriteOwnMail } from '../notices/system-mail.ts';
 
 const KEYS_MAX = 20; // A person's own, and the authorities above it.
 
-interface Ports {
-  readonly models: ReadModels;
+interface Ports extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly write: WriteOwnMail;
-  readonly node: string;
-  readonly nowMs: () => number;
 }
 
 type MetaOf = (what: string) => CommandMeta;
@@ -46,8 +42,7 @@ export async function takeKey(
   path: string,
 ): Promise<void> {
   const { address } = account;
-  const file = await openSealedFile<WrittenHeader>(path, (box) => ports.keys.openSealedKey({ box }));
-  try {
+  return withSealedFile(path, ports.keys, async (file: OpenedFile<WrittenHeader>) => {
     if (file.octets.sizeBytes > KEY_FILE_BYTES_MAX) throw new Error('too large for a key');
     const octets = gather(file.octets.chunks());
     const metaOf: MetaOf = (what) => ({
@@ -60,9 +55,7 @@ export async function takeKey(
       await keepOpenPgp(ports, octets, address, metaOf);
     else await keepCertificates(ports, octets, address, metaOf);
     await tellOwner(ports, account, id, file.header.recipients);
-  } finally {
-    file.close();
-  }
+  });
 }
 
 /** In her own mailbox: whoever had her password can have uploaded it. */
@@ -82,15 +75,11 @@ async function tellOwner(
     sender: contact,
     to: address,
     zone: 'outside',
-    pieces: (messageId) =>
-      buildNotice({
-        from: contact,
-        to: address,
-        ...ownKeyNotice(spoken, { address, contact }),
-        nowMs: nowMs(),
-        messageId,
-        kind: 'auto-generated',
-      }),
+    pieces: noticePieces(nowMs, {
+      from: contact,
+      to: address,
+      ...ownKeyNotice(spoken, { address, contact }),
+    }),
   });
 }
 

@@ -23,13 +23,12 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { isLogAway } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import { type ProtectContext, withSealedFile } from '../context/context.ts';
 import type { ObeyNote } from './apply-notification.ts';
 import { takeKey } from './import-uploaded-key.ts';
 
@@ -44,19 +43,14 @@ const PASSING = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fau
 const WITHOUT_LOG: ReadonlySet<Note['note']> = new Set(['code', 'waiting', 'ending', 'answered']);
 const NOTE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
 
-export interface PostPorts {
+export interface PostPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
   readonly layout: Pick<Layout, 'webmailPosts'>;
-  readonly models: ReadModels;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly spool: SpoolWriter;
   readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'naming'>;
   readonly obey: ObeyNote;
   readonly write: WriteOwnMail;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly node: string;
-  readonly hostname: string;
-  readonly nowMs: () => number;
-  readonly log: Log;
 }
 
 /** Gives the function that stops it. */
@@ -133,8 +127,7 @@ async function takeAnswer(
   path: string,
 ): Promise<void> {
   const { models, nowMs } = ports;
-  const file = await openSealedFile<WrittenHeader>(path, (box) => ports.keys.openSealedKey({ box }));
-  try {
+  return withSealedFile(path, ports.keys, async (file: OpenedFile<WrittenHeader>) => {
     const { address } = accountOf(ports, mailbox, path);
     const { header: written, octets } = file;
     if (!isWrittenBy(octets, address)) throw new Error('its author is not the owner of its mailbox');
@@ -163,7 +156,5 @@ async function takeAnswer(
     const domain = recipients[0]?.split('@').at(-1);
     const mail = { header, octets, messageId: `<${id}@${domain}>`, from: 'webmail' };
     await spoolPartnerMail(ports, mail, ports.secondCopy.whileSpooling(spoolId));
-  } finally {
-    file.close();
-  }
+  });
 }

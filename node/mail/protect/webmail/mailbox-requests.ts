@@ -4,12 +4,13 @@
  */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import { mailboxRecord, partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
 import { takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { catchUp } from '../context/context.ts';
 import type { MailboxAnswer, MailboxQuestion } from '../pipeline/contracts/requests.ts';
 import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
 import { announceAt } from './notify-recipient.ts';
-import { mailboxRecord, partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 
 /** Finds the mailbox of a partner, or opens one. */
 export type AnswerMailbox = (question: MailboxQuestion) => Promise<MailboxAnswer>;
@@ -57,7 +58,7 @@ async function accountFor(
   ports: HandOverPorts,
   { spoolId, sender, recipient, reset }: MailboxQuestion,
 ): Promise<WebmailAccount> {
-  const { models, feed, ledger, node, nowMs } = ports;
+  const { models, node, nowMs } = ports;
   const { policy } = models.pdf;
   const known = models.webmail.account(recipient);
   const metaOf = (what: string) => ({
@@ -66,13 +67,12 @@ async function accountFor(
     reason: what,
     atMs: nowMs(),
   });
-  const seen = async (): Promise<void> => feed.reached((await ledger.head()).position);
   if (known.status !== 'open') {
     const days = policy.registration.expiresAfterDays;
     const invitedUntil = policy.selfRegistration ? nowMs() + days * DAY_MS : null;
     const mail = { spoolId, sender, invitedUntil };
     const account = await openAccount(ports, recipient, policy, mail, metaOf('first mail'));
-    await seen();
+    await catchUp(ports);
     return account;
   }
   // A partner who is still invited when nobody is invited any more is told a password, too.
@@ -81,7 +81,7 @@ async function accountFor(
   const why = reset ? 'asked for by the sender' : 'partners do not register any more';
   const asked = { by: 'sender', spoolId, sender, reopen: false } as const;
   const done = await resetPassword(ports, recipient, policy, asked, metaOf(why));
-  await seen();
+  await catchUp(ports);
   // Closed just now: asked again, another one is opened.
   return done.kind === 'done'
     ? done.account

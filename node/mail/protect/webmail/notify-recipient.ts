@@ -3,7 +3,6 @@
  * several gateways one tells it; while the log takes no changes it is told all the same: rather twice than never.
  */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
 import { mailboxNewsDecider, mailboxNewsStream } from '#domain/partners/webmail/mailbox-notifications.ts';
 import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
@@ -11,6 +10,7 @@ import type { AboutLetter } from '#node/partners/webmail/protocol/message-metada
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { noticePieces } from '../notices/system-mail.ts';
 import type { SenderPorts } from './notify-sender.ts';
 
 type News = Extract<Note, { note: 'waiting' | 'ending' }>;
@@ -73,15 +73,11 @@ export async function tellPartner(
     sender,
     to: address,
     zone: 'outside',
-    pieces: (messageId) =>
-      buildNotice({
-        from: sender,
-        to: address,
-        ...mailboxReminder(language, { sender, link, endsAtMs }),
-        nowMs: nowMs(),
-        messageId,
-        kind: 'auto-generated',
-      }),
+    pieces: noticePieces(nowMs, {
+      from: sender,
+      to: address,
+      ...mailboxReminder(language, { sender, link, endsAtMs }),
+    }),
   });
 }
 

@@ -4,26 +4,28 @@
  */
 
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
-import type { LetterCommand, LetterFate, ToldOfLetter } from '#domain/partners/webmail/message-status.ts';
-import { letterDecider, letterStream } from '#domain/partners/webmail/message-status.ts';
+import {
+  type LetterCommand,
+  type LetterFate,
+  letterDecider,
+  letterStream,
+  type ToldOfLetter,
+} from '#domain/partners/webmail/message-status.ts';
 import { type LetterNews, letterNotice } from '#domain/partners/webmail/notices.ts';
-import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 import type { AboutLetter } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { ProtectContext } from '../context/context.ts';
+import { noticePieces, type WriteOwnMail } from '../notices/system-mail.ts';
 
-export interface SenderPorts {
+export interface SenderPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'nowMs'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly models: Pick<ReadModels, 'people' | 'webmail'>;
   readonly write: WriteOwnMail;
-  readonly hostname: string;
-  readonly node: string;
-  readonly nowMs: () => number;
 }
 
 type Recalled = Extract<Note, { note: 'recalled' }>;
@@ -92,17 +94,14 @@ async function tell(
     sender: null,
     to,
     zone: 'inside',
-    pieces: (messageId) =>
-      buildNotice({
-        from: `MAILER-DAEMON@${reportDomain(to, hostname, models.people.organisationOf(to))}`,
-        ...letterNotice(language, notice),
-        to,
-        nowMs: nowMs(),
-        messageId,
-        kind: 'auto-generated',
-        ...(about?.messageId && {
-          original: parseHeader(Buffer.from(`Message-ID: ${about.messageId}\r\n\r\n`), 0),
-        }),
+    pieces: noticePieces(nowMs, {
+      from: `MAILER-DAEMON@${reportDomain(to, hostname, models.people.organisationOf(to))}`,
+      ...letterNotice(language, notice),
+      to,
+
+      ...(about?.messageId && {
+        original: parseHeader(Buffer.from(`Message-ID: ${about.messageId}\r\n\r\n`), 0),
       }),
+    }),
   });
 }

@@ -1,6 +1,5 @@
 /** Tells `send` the webmail servers, who the gateways are there, and what the servers are to know: a file sealed to the queue's key. */
-
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
@@ -10,11 +9,13 @@ import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { NamedWebmailServer } from '#projections/webmail.ts';
+import { openSecret } from '../context/context.ts';
 
 const CHECK_MS = 500; // As for mail domains.
 
@@ -23,14 +24,11 @@ interface Ports {
   readonly models: ReadModels;
   readonly keys: Pick<KeysPort, 'openToken'>;
   readonly pdfKeys: Pick<PdfKeysPort, 'webmailNameKey'>;
-  readonly log: Log;
 }
 
-/** Gives the function that stops it. */
-export function publishWebmail({ layout, models, keys, pdfKeys, log }: Ports): () => void {
+export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job {
   let published: string | null = null;
   let position = -1n;
-  let isBusy = false;
 
   async function publish(): Promise<void> {
     const servers = models.webmail.servers();
@@ -49,28 +47,19 @@ export function publishWebmail({ layout, models, keys, pdfKeys, log }: Ports): (
       settings,
     };
     const state = `${keysNow}${JSON.stringify(file)}`;
-    if (state !== published) {
-      writeFileSync(`${layout.queueWebmail}.tmp`, Buffer.concat(new Sealer(sealedTo).whole(file, [])), {
-        mode: FILE_MODE,
-      });
-      renameSync(`${layout.queueWebmail}.tmp`, layout.queueWebmail);
-    }
+    if (state !== published)
+      replaceFile(layout.queueWebmail, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
     published = state;
     position = seen;
   }
 
-  const look = (): void => {
-    if (isBusy) return;
-    isBusy = true;
-    publish()
-      .catch((error: Error) => log.error({ error: error.message }, 'webmail servers not published'))
-      .finally(() => {
-        isBusy = false;
-      });
+  return {
+    name: 'publish webmail servers',
+    intervalMs: CHECK_MS,
+    run: publish,
+    runAtStart: true,
+    detached: true,
   };
-  look();
-  const timer = setInterval(look, CHECK_MS);
-  return () => clearInterval(timer);
 }
 
 function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8Array): SharedSettings {
@@ -98,8 +87,6 @@ async function wayOf(
   { name, host, port, fingerprint, secret, certificate, key }: NamedWebmailServer,
   keys: Pick<KeysPort, 'openToken'>,
 ): Promise<WebmailWay> {
-  const open = async (token: string): Promise<string> =>
-    Buffer.from(await keys.openToken({ purpose: 'server-password', token })).toString('utf8');
-  const identity = { certificate, key: await open(key) };
-  return { name, host, port, fingerprint, secret: await open(secret), identity };
+  const identity = { certificate, key: await openSecret(keys, key) };
+  return { name, host, port, fingerprint, secret: await openSecret(keys, secret), identity };
 }

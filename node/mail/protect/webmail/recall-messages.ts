@@ -1,17 +1,12 @@
 /** Takes back the letters that their sender has named; false when none is in a mailbox. Rejects as the log does: the answer waits then, as any mail. */
 
 import { recallItem } from '#node/partners/webmail-accounts/recall-message.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import type { ProtectContext } from '../context/context.ts';
 import type { TakeBackQuestion } from '../pipeline/contracts/requests.ts';
 
-interface Ports {
+interface Ports extends Pick<ProtectContext, 'layout' | 'node' | 'models' | 'nowMs'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly models: ReadModels;
-  readonly layout: Layout;
-  readonly node: string;
-  readonly nowMs: () => number;
 }
 
 export const letterTakeBack =

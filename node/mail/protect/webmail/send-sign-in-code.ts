@@ -2,10 +2,11 @@
  * Mails the code that a webmail server asks for behind a password: it sends nothing itself. One that is older than it is good for is
  * forgotten: the gateways were away, and its reader has signed in anew.
  */
-import { buildNotice } from '#domain/mail/notice.ts';
+
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { CODE_MINUTES, type Note } from '#node/partners/webmail/protocol/notes.ts';
+import { noticePieces } from '../notices/system-mail.ts';
 import type { SenderPorts } from './notify-sender.ts';
 
 /** Resolves when it is queued. */
@@ -24,17 +25,11 @@ export async function mailCode(
     id: `webmail code ${mailbox} ${atMs}`,
     spoolId: `${node}.0.webmail-code`,
     ...{ kind: 'notice', sender: null, to, zone: 'outside', expiresAtMs },
-    pieces: (messageId) =>
-      buildNotice({
-        ...{
-          from,
-          to,
-          subject: t('code.webmail.subject'),
-          messageId,
-          kind: 'auto-generated',
-          nowMs: nowMs(),
-        },
-        text: t('code.webmail.text', { code: `${code.slice(0, 4)} ${code.slice(4)}`, minutes: CODE_MINUTES }),
-      }),
+    pieces: noticePieces(nowMs, {
+      from,
+      to,
+      subject: t('code.webmail.subject'),
+      text: t('code.webmail.text', { code: `${code.slice(0, 4)} ${code.slice(4)}`, minutes: CODE_MINUTES }),
+    }),
   });
 }

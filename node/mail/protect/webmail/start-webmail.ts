@@ -6,12 +6,14 @@ import { partnerSpool } from '#node/mail/protect/portal-backend/spool-partner-ma
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
+import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { noteObeyer } from './apply-notification.ts';
 import { takePosts } from './incoming-posts.ts';
-import { publishWebmail } from './publish-webmail.ts';
+import { webmailServersJob } from './publish-webmail.ts';
 
 export interface WebmailNeeds {
   readonly models: ReadModels;
@@ -29,7 +31,7 @@ export async function startWebmail(
   { models, ledger, keys, pdfKeys, journal, finish, nowMs }: WebmailNeeds,
 ): Promise<RunningProcess> {
   const { settings, layout, log } = context;
-  const stopPublishing = publishWebmail({ layout, models, keys, pdfKeys, log });
+  const publishing = startJobs(log, [webmailServersJob({ layout, models, keys, pdfKeys })]);
   const spool = await partnerSpool(context, {
     ...{ incoming: layout.webmailIncoming, spare: layout.webmailSpare },
     lost: 'nothing from webmail',
@@ -42,12 +44,7 @@ export async function startWebmail(
     ...{ layout, models, keys, ledger, spool, obey, write, node, hostname, nowMs, log },
     secondCopy: copies,
   });
-  return {
-    async stop() {
-      stopPublishing();
-      await stopTaking();
-      await spool.close();
-      copies.close();
-    },
-  };
+  const shutdown = new ShutdownStack();
+  for (const resource of [copies, spool, stopTaking, publishing]) shutdown.add(resource);
+  return shutdown;
 }

@@ -4,10 +4,12 @@
  *
  * `receive.cloud.json` beside the trace has the last one; `web` makes an alarm of it.
  */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const TELL_MS = 60_000; // Once a minute is often enough for a person.
@@ -29,8 +31,7 @@ export function doubtTeller(layout: Pick<Layout, 'trace'>, log: Log): TellDoubt 
     toldMs.set(key, nowMs);
     log.warn({ server, peer, problem }, 'a connection from a cloud is not proven');
     try {
-      writeFileSync(`${pathIn(layout)}.tmp`, JSON.stringify({ server, problem, atMs: Date.now() }));
-      renameSync(`${pathIn(layout)}.tmp`, pathIn(layout));
+      replaceFile(pathIn(layout), JSON.stringify({ server, problem, atMs: Date.now() }));
     } catch (error) {
       log.error({ error: (error as Error).message }, 'not told');
     }

@@ -1,5 +1,5 @@
 /**
- * The connection rules and the limits for all, as `protect` last told them in a file (node/mail/protect/receive-config/connection-policy.ts).
+ * The connection rules and the limits for all, as `protect` last told them in a file (node/mail/protect/receive-config/published-file.ts).
  *
  * Without a file there are no rules, and the limits are those of `sealgate.yaml`.
  */

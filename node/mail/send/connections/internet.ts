@@ -1,10 +1,12 @@
 /** The way to the mail servers of other domains: DNS, and what the domains demand of it by DANE and MTA-STS. */
+
 import { resolveTxt } from 'node:dns/promises';
 import { join } from 'node:path';
 import { ownAddresses } from '#node/mail/smtp-client/dial-host.ts';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import { secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { stsPolicies } from '../tls/sts-policies.ts';
 import type { TlsTally } from '../tls/tls-statistics.ts';
 import { type Dial, dialBy, dialWays, systemRecords } from './dial.ts';
@@ -33,7 +35,10 @@ export function internet(
   const policies = settings.send.mtaSts
     ? stsPolicies({ txt, get, path, now, log, onFault: tally.noPolicy })
     : null;
-  const timer = setInterval(() => void policies?.renew(), RENEW_POLL_MS);
+  const run = (): unknown => policies?.renew();
+  const { stop } = startJobs(log, [
+    { name: 'renew MTA-STS policies', intervalMs: RENEW_POLL_MS, run, detached: true },
+  ]);
   return {
     dial: dialWays(
       dialBy(
@@ -49,6 +54,6 @@ export function internet(
       ),
       now,
     ),
-    stop: () => clearInterval(timer),
+    stop,
   };
 }

@@ -10,6 +10,7 @@ import {
   openSync,
   readFileSync,
   renameSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -21,6 +22,7 @@ import {
   openWithPrivateKey,
   rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 
 /** Recovers a mail's key from its box. Rejects when the box is not for this queue. */
 export type OpenBox = (box: Uint8Array) => Promise<Uint8Array>;
@@ -51,4 +53,18 @@ export function openQueueKey(layout: Layout): OpenBox {
     writeOnce(layout.queuePublicKey, publicKey, SHOWN_MODE);
   }
   return async (box) => openWithPrivateKey(privateKey, box);
+}
+
+/** Returns a function that reads the header of a sealed file each time the file has changed. It resolves to null if the file is missing. */
+export function sealedFileReader<T>(path: string, openBox: OpenBox): () => Promise<T | null | 'unchanged'> {
+  let version = '';
+  return async () => {
+    const stat = statSync(path, { throwIfNoEntry: false });
+    const current = stat ? `${stat.ino} ${stat.mtimeMs} ${stat.size}` : '';
+    if (current === version) return 'unchanged';
+    const file = stat && (await openSealedFile<T>(path, openBox));
+    file?.close();
+    version = current;
+    return file?.header ?? null;
+  };
 }

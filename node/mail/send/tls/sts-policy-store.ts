@@ -1,8 +1,9 @@
 /** MTA-STS policies on disk: they hold over restarts, until each one's time is over. */
 
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const KEPT_MAX = 20_000; // Some MB.
@@ -48,8 +49,7 @@ export function keptPolicies(path: string, now: () => number, log: Log): KeptPol
       kept.delete(old);
     }
     try {
-      writeFileSync(`${path}.tmp`, JSON.stringify(Object.fromEntries(kept)), { mode: FILE_MODE });
-      renameSync(`${path}.tmp`, path);
+      replaceFile(path, JSON.stringify(Object.fromEntries(kept)), FILE_MODE);
     } catch (error) {
       log.warn({ error: (error as Error).message }, 'MTA-STS policies are kept in memory only');
     }

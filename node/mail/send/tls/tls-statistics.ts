@@ -11,6 +11,7 @@ import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import {
   dayOf,
   daysWithResults,
@@ -106,7 +107,7 @@ export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally 
       policy.faults.push({ type, code, host, address, from, sessions: 1 });
   }
 
-  const timer = setInterval(() => void turn(), WRITE_MS);
+  const jobs = startJobs(log, [{ name: 'save TLS statistics', intervalMs: WRITE_MS, run: turn }]);
   return {
     note({ domain, demand, fault, ...where }) {
       const policy = policyAt(domain, demand);
@@ -125,7 +126,7 @@ export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally 
       noteFault(policy, { type, code: '', host: '', address: '' });
     },
     async stop() {
-      clearInterval(timer);
+      await jobs.stop();
       await turn();
     },
   };

@@ -6,14 +6,19 @@
  * and loses nothing.
  */
 
-import { renameSync, writeFileSync } from 'node:fs';
 import type { News } from '#node/partners/webmail/protocol/poll.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
-import { NO_WEBMAIL, type WebmailServerState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
+import {
+  NO_WEBMAIL,
+  type WebmailFile,
+  type WebmailServerState,
+  type WebmailState,
+  type WebmailWay,
+} from '#node/storage/queue/webmail-state.ts';
 import { type Followed, followServer } from './follow-server.ts';
 import { endedPost, openPostsFolder } from './posts-folder.ts';
 import { copier } from './replicator.ts';
@@ -69,8 +74,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     };
     const text = JSON.stringify(state);
     if (text === written || (written === '' && rows.length === 0)) return;
-    writeFileSync(`${layout.webmailState}.tmp`, text, { mode: FILE_MODE });
-    renameSync(`${layout.webmailState}.tmp`, layout.webmailState);
+    replaceFile(layout.webmailState, text, FILE_MODE);
     written = text;
   }
 

@@ -8,6 +8,7 @@ import { mendMail, withHeaderEnded } from '#domain/formats/mime/repair.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import type { Conversions } from '#domain/mail/conversions.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 export interface OpeningMail extends Conversions {
   readonly octets: Octets;
@@ -34,4 +35,17 @@ export function wellFormed<M extends OpeningMail>(mail: M, isOurs: boolean): M {
     current = { ...current, ...made };
   }
   return current;
+}
+
+/** Writes `pieces` to encrypted scratch space and parses the result. Returns null if it exceeds the MIME limits. */
+export function entityOfPieces(pieces: Iterable<Uint8Array>, scratchFolder: string): OpeningMail | null {
+  const scratch = sealedScratch(scratchFolder);
+  for (const piece of pieces) scratch.write(piece);
+  return entityOf(scratch.octets());
+}
+
+/** Replaces the content of a message with an edited form of it. Throws if that could not be parsed. */
+export function withContent<M extends OpeningMail>(mail: M, edited: OpeningMail | null): M {
+  if (!edited) throw new Error('the message cannot be parsed after editing');
+  return { ...mail, ...edited };
 }

@@ -4,8 +4,8 @@
  * Holds addresses, names of rules, reasons; never a subject, a body or a key.
  */
 
-import type { Zone } from '#domain/formats/smtp/envelope.ts';
-import type { Verdict } from '#domain/mail/verdict.ts';
+import type { Envelope, Zone } from '#domain/formats/smtp/envelope.ts';
+import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { DecidingBook } from './requests.ts';
@@ -50,4 +50,25 @@ export interface MailReport {
   readonly reports?: readonly string[];
   /** Stages in order with the time each took, microseconds. */
   readonly stages: readonly { readonly stage: string; readonly us: number }[];
+}
+
+/** The report for a message that is quarantined for all recipients before any rule has been applied. `envelope`: null if unreadable. */
+export function quarantineReport(
+  spoolId: string,
+  envelope: Envelope | null,
+  sizeBytes: number,
+  reason: string,
+): MailReport {
+  const outcome = { rule: null, reasons: [reason], end: 'hold', why: reason, copies: [] } as const;
+  return {
+    spoolId,
+    messageId: '',
+    sender: envelope?.sender ?? null,
+    sizeBytes,
+    position: '',
+    ruleBookPosition: '',
+    verdict: NO_PROTECTION,
+    recipients: (envelope?.recipients ?? []).map(({ address }) => ({ recipient: address, ...outcome })),
+    stages: [],
+  };
 }

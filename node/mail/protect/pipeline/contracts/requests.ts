@@ -1,6 +1,6 @@
 /**
  * What a mail asks of the main thread of `protect`: facts of one snapshot at one log position, and the few things
- * that need the log. Types of both sides; the worker's side is `worker.ts`, the main thread's is `answer.ts`.
+ * that need the log. Types of both sides; the worker's side is `worker.ts`, the main thread's is `request-handlers.ts`.
  */
 
 import { withAddress } from '#domain/formats/address/with-address.ts';

@@ -1,9 +1,9 @@
 /**
- * OpenPGP keys that come with a mail: attached (RFC 3156 §7) or in its Autocrypt field (Autocrypt Level 1 §2.1).
+ * OpenPGP keys that arrive with a message, as an attachment (RFC 3156 §7) or in its Autocrypt field (Autocrypt Level 1 §2.1).
  *
- * A key counts when it names the mail's sender: whoever sends another's key gets nothing by it. It is told to the main
- * thread, where it waits for an operator's word. Of a key that is known, only what its owner added counts
- * (newer-copy.ts). Who signs with a key that nobody here trusts is named in the status as that.
+ * A key is considered only if it names the sender, so sending someone else's key achieves nothing. It is reported to the main thread
+ * and stays untrusted until an administrator decides. For a known key, only additions made by its owner are accepted. The status
+ * identifies a signature made with an untrusted key as such.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';

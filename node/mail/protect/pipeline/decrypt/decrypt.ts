@@ -4,6 +4,7 @@
  * Recipients who read the same plaintext share one version. What cannot be opened stays as it came, and the verdict
  * says why.
  */
+
 import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { isWinmail } from '#domain/formats/mime/attachment.ts';
@@ -20,11 +21,10 @@ import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts
 import { NO_PROTECTION, notShown, type Verdict, verdictOf } from '#domain/mail/verdict.ts';
 import { writtenIn } from '#domain/mail/written-in.ts';
 import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-book.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
 import { unpackedOnce, withoutWrapping } from '../content/winmail.ts';
 import type { LinePorts } from '../contracts/ports.ts';
-import type { FactsAnswer, RecipientKeys } from '../contracts/requests.ts';
+import type { FactsAnswer, Known, PolicySnapshot, RecipientKeys } from '../contracts/requests.ts';
 import { keepAttachedCertificates } from './attached-certificates.ts';
 import { openWithSentKeys } from './attached-openpgp-keys.ts';
 import { disarmed, disarmUnproven } from './disarm.ts';
@@ -37,6 +37,17 @@ import { newBudget, openLayers } from './unwrap-layers.ts';
 export interface OpenPolicy {
   readonly weakCiphers?: readonly WeakCipher[] | undefined;
   readonly unpackWinmail?: UnpackWinmail | undefined;
+}
+
+/** Uses the keys of envelope recipients only, never those of users whom a rule merely names. */
+export function decryptMail(
+  mail: ClassifiedMail,
+  { facts, policyOf }: Known<PolicySnapshot>,
+  ports: LinePorts,
+): Promise<OpenedMail> {
+  const addresses = new Set(mail.header.envelope.recipients.map(({ address }) => address));
+  const recipients = facts.recipients.filter(({ address }) => addresses.has(address));
+  return openMail(mail, { ...facts, recipients }, (recipient) => policyOf(recipient).book.book, ports);
 }
 
 export async function openMail(
@@ -189,9 +200,7 @@ function forTransport(mail: OpeningMail, scratchFolder: string, hasStrangers: bo
   const form = transportForm(mail.octets, mail.entity);
   if (form === null) return mail;
   if (hasStrangers && form.mayChangeStructure) return null;
-  const scratch = sealedScratch(scratchFolder);
-  for (const piece of form.pieces) scratch.write(piece);
-  const encoded = entityOf(scratch.octets());
+  const encoded = entityOfPieces(form.pieces, scratchFolder);
   const originals = form.unsigned.map((entity) => ({ octets: mail.octets, entity }));
   const whole = encoded && withSignedOriginals(encoded, originals);
   return whole && { ...whole, ...(originals.length > 0 && { signatureRemoved: true }) };

@@ -11,8 +11,7 @@ import { holdsRichText, isKeptWinmail } from '#domain/formats/tnef/unpack-mail.t
 import { disarmMail } from '#domain/mail/disarm-mail.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
 
 /** The same mail when there is nothing to disarm; null when it cannot be read again. */
 export function disarmUnproven(
@@ -36,9 +35,7 @@ export function disarmed(
   const isOpaque = (part: MimeEntity): boolean => staysPacked(part) && holdsRichText(mail.octets, part);
   const made = disarmMail(mail.octets, mail.entity, isOpaque);
   if (made === null) return mail;
-  const scratch = sealedScratch(scratchFolder);
-  for (const piece of made.pieces) scratch.write(piece);
-  let read = entityOf(scratch.octets());
+  let read = entityOfPieces(made.pieces, scratchFolder);
   if (read && made.originals.length > 0)
     read = entityOf(withFiles(read.octets, read.entity, made.originals, newBoundary));
   return read && { ...mail, ...read, ...(made.isAltered && { disarmed: true }) };

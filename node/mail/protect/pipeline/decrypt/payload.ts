@@ -21,8 +21,7 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { charsetOf, textOfUtf16 } from '#domain/mail/bare-text.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
 import type { LayerEnd, OpenContext } from './layer.ts';
 
 export interface Payload {
@@ -55,9 +54,7 @@ export function payloadOf(octets: Octets, settings: PayloadSettings): Payload | 
   // A long table without an empty line is beyond the limits of a header, and no header.
   if (given === null && beginsWithMimeField(octets)) return null;
   const made = (pieces: Iterable<Uint8Array>): Payload | null => {
-    const kept = sealedScratch(scratch);
-    for (const piece of pieces) kept.write(piece);
-    const mail = entityOf(kept.octets());
+    const mail = entityOfPieces(pieces, scratch);
     return mail && { mail, made: true };
   };
   if (given !== null && describes && !unproven) {

@@ -18,8 +18,7 @@ import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { sameText } from '#domain/mail/alternative-text.ts';
 import { type LayerReport, type LeftClosed, notShown, verdictOf } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
 import { holdsMarkup, isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
 import { isEncryptedMessage, openAttached } from './attached-message.ts';
 import { disarmed, disarmUnproven } from './disarm.ts';
@@ -233,9 +232,7 @@ function joined(
     isDisarmed ||= safe?.disarmed === true;
     written.push(safe ? partOctets(safe) : original);
   }
-  const scratch = sealedScratch(folder);
-  for (const piece of withParts(mail, written)) scratch.write(piece);
-  const made = entityOf(scratch.octets());
+  const made = entityOfPieces(withParts(mail, written), folder);
   return made && isDisarmed ? { ...made, disarmed: true } : made;
 }
 

@@ -6,7 +6,8 @@ import { type Outcome, proceed } from '#domain/kernel/outcome.ts';
 import { type MailOutline, outlineOf } from '#domain/mail/mail-outline.ts';
 import type { ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
+import { withSealedFile } from '../../context/context.ts';
 
 export function parseMail(mail: ReceivedMail): Outcome<ParsedMail> {
   const parsing = parseMime(mail.octets);
@@ -15,12 +16,9 @@ export function parseMail(mail: ReceivedMail): Outcome<ParsedMail> {
 
 /** Opens a held mail for its outline alone. */
 export async function lookAt(path: string, keys: Pick<KeysPort, 'openSealedKey'>): Promise<MailOutline> {
-  const file = await openSealedFile<SpoolHeader>(path, (box) => keys.openSealedKey({ box }));
-  try {
+  return withSealedFile(path, keys, (file: OpenedFile<SpoolHeader>) => {
     const parsing = parseMime(file.octets);
     if (parsing.kind === 'failed') throw new Error(parsing.detail);
     return outlineOf(file.octets, parsing.mail);
-  } finally {
-    file.close();
-  }
+  });
 }

@@ -10,8 +10,7 @@ import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate
 import { linkedFilesWord } from '#domain/partners/webmail/notices.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf } from '../content/content.ts';
+import { entityOfPieces, withContent } from '../content/content.ts';
 import type { LinePorts } from '../contracts/ports.ts';
 import type { StampedMail } from '../contracts/rewritten-mail.ts';
 
@@ -41,14 +40,7 @@ export function linkFiles(mail: StampedMail, group: CopyGroup, ports: LinePorts)
     address: reader,
     sender: answer.isChosen ? null : answer.toldBy,
   });
-  const scratch = sealedScratch(ports.settings.layout.scratch);
-  const word = { text, link };
-  for (const piece of withWordInstead(version.octets, version.entity, new Set(files), word, newBoundary))
-    scratch.write(piece);
-  const small = entityOf(scratch.octets());
-  if (!small) throw new Error('a mail that was readable is not any more');
-  return {
-    rest: { ...group, version: { ...version, ...small } },
-    letter: { ...group, index },
-  };
+  const pieces = withWordInstead(version.octets, version.entity, new Set(files), { text, link }, newBoundary);
+  const withLink = withContent(version, entityOfPieces(pieces, ports.settings.layout.scratch));
+  return { rest: { ...group, version: withLink }, letter: { ...group, index } };
 }

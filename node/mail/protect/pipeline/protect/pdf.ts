@@ -16,8 +16,7 @@ import type { Reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { PdfButton, PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
 import { itemOfMail, type MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
 import { filesOfKinds } from '../content/key-files.ts';
 import { unpackedForPdf } from '../content/winmail.ts';
 import type { LinePorts, MakePdf } from '../contracts/ports.ts';
@@ -91,7 +90,6 @@ export function pdfProtector(
       return { carrier: { failure: 'recipient-key-missing', detail }, note: {} };
     }
     const { header } = version.entity;
-    const scratch = sealedScratch(ports.settings.layout.scratch);
     const carrier = carrierMail({
       header,
       added: group.copy.headerEdits.flatMap((e) => (e.kind === 'add' ? [e.name.toLowerCase()] : [])),
@@ -104,9 +102,8 @@ export function pdfProtector(
       boundary: newBoundary(),
       pdf: made.pieces,
     });
-    for (const piece of carrier) scratch.write(piece);
     const files = filesOfKinds(mail.keyFiles, group.copy.keys);
-    const written = withAttached(entityOf(scratch.octets()), files);
+    const written = withAttached(entityOfPieces(carrier, ports.settings.layout.scratch), files);
     if (!written) throw new Error('a carrier mail that cannot be read');
     const note =
       made.notRendered === null ? {} : { note: `PDF by the built-in renderer: ${made.notRendered}` };

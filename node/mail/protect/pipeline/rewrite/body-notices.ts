@@ -11,8 +11,7 @@ import { statusReport } from '#domain/mail/status.ts';
 import { octetsWithReplaced } from '#domain/mail/text-parts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf } from '../content/content.ts';
+import { entityOf, entityOfPieces, withContent } from '../content/content.ts';
 
 interface BodyStatus {
   readonly place: 'top' | 'bottom';
@@ -31,13 +30,8 @@ export function withStatusInBody(
   version: Version,
   { place, language, own, isFromOutside, scratch }: BodyStatus,
 ): Version {
-  const written = (pieces: Iterable<Uint8Array>): Version => {
-    const kept = sealedScratch(scratch);
-    for (const piece of pieces) kept.write(piece);
-    const made = entityOf(kept.octets());
-    if (!made) throw new Error('a mail that was readable is not any more');
-    return { ...version, ...made };
-  };
+  const written = (pieces: Iterable<Uint8Array>): Version =>
+    withContent(version, entityOfPieces(pieces, scratch));
   const phrases = noticePhrases(own ? [own.text] : []);
   let clean = version;
   for (let round = 0; isFromOutside && round < ROUNDS_MAX; round += 1) {

@@ -2,6 +2,7 @@
  * Takes key files out of a mail for one of our people, when the rule book says so: only those whose whole content is in the
  * store of keys, and only where no signature of the mail covers them. The status names what was taken out.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fileWord } from '#domain/formats/mime/attachment.ts';
 import { looseFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
@@ -12,7 +13,7 @@ import type { Version } from '#domain/mail/stages.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { entityOf } from '../content/content.ts';
+import { entityOf, withContent } from '../content/content.ts';
 import type { Ask } from '../contracts/requests.ts';
 import { certificateFile, isCertificateFile } from '../decrypt/attached-certificates.ts';
 import { isOpenPgpKeyFile, newsIn } from '../decrypt/attached-openpgp-keys.ts';
@@ -33,9 +34,7 @@ export async function detachKeyFiles(version: Version, from: string, ask: Ask): 
   }
   if (files.size === 0) return version;
   const { octets, taken } = withoutFiles(version.octets, version.entity, files);
-  const made = entityOf(octets);
-  if (!made) throw new Error('a mail that was readable is not any more');
-  return { ...version, ...made, takenOut: taken.map(fileWord) };
+  return { ...withContent(version, entityOf(octets)), takenOut: taken.map(fileWord) };
 }
 
 const BLOCKS = /-----BEGIN (CERTIFICATE|PKCS7|PGP PUBLIC KEY BLOCK)-----[\s\S]*?-----END \1-----/g;

@@ -23,6 +23,7 @@ import { applyEdits, deleteNamed, type HeaderEdit, replaceNamed } from '#domain/
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { hasOurStatus, statusEdits } from '#domain/mail/status.ts';
 import type { Verdict } from '#domain/mail/verdict.ts';
+import { pdfCommandWords } from '#domain/partners/pdf/subject-commands.ts';
 import { keysAskedFor } from '#domain/policy/key-commands.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { planWithoutKeys } from '#domain/policy/plan-keys.ts';
@@ -30,14 +31,21 @@ import type { UnpackWinmail } from '#domain/policy/rule-book.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { sendingClass } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { minimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
-import { entityOf, wellFormed } from '../content/content.ts';
+import { entityOf, wellFormed, withContent } from '../content/content.ts';
 import { filesOfKinds, keyFilesFor } from '../content/key-files.ts';
 import { unpackedCopy } from '../content/winmail.ts';
 import type { LinePorts } from '../contracts/ports.ts';
-import { type FactsAnswer, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
+import {
+  type FactsAnswer,
+  type Known,
+  keysByAddress,
+  type PolicySnapshot,
+  type RecipientKeys,
+} from '../contracts/requests.ts';
 import type { StampedMail } from '../contracts/rewritten-mail.ts';
 import { withConversionNotice, withStatusInBody } from './body-notices.ts';
 import { detachKeyFiles } from './detach-key-files.ts';
+import { askMailboxes, askPdfPasswords } from './passwords.ts';
 
 const BLIND = ['bcc', 'resent-bcc'];
 
@@ -51,6 +59,34 @@ export interface StampPolicy {
   detachKeys(recipient: string): boolean;
   unpackWinmail(recipient: string): UnpackWinmail | undefined;
 }
+
+/** Obtains the PDF passwords and mailboxes that the plans need, then rewrites the message for each group of recipients. */
+export async function rewriteMail(
+  mail: PlannedMail,
+  { facts, policy, policyOf }: Known<PolicySnapshot>,
+  ports: LinePorts,
+): Promise<StampedMail> {
+  const passwords = await askPdfPasswords(mail, facts, subjectCommands(policy, facts), ports);
+  const mailboxes = await askMailboxes(mail, facts, ports);
+  const stampPolicy: StampPolicy = {
+    commands: (recipient) => subjectCommands(policyOf(recipient), facts),
+    autocrypt: policy.book.book.autocrypt ?? true,
+    detachKeys: (recipient) => policyOf(recipient).book.book.detachKeys ?? false,
+    unpackWinmail: (recipient) => policyOf(recipient).book.book.unpackWinmail,
+  };
+  return stampMail(mail, { passwords, mailboxes }, facts, stampPolicy, ports);
+}
+
+/** The subject commands of a rule set, plus those for PDF and webmail passwords. */
+export const subjectCommands = (
+  { commands }: PolicySnapshot,
+  { pdfPolicy, webmailReset }: FactsAnswer,
+): ReadonlySet<string> =>
+  new Set([
+    ...commands,
+    ...pdfCommandWords(pdfPolicy.commands),
+    ...(webmailReset === undefined ? [] : [webmailReset]),
+  ]);
 
 export async function stampMail(
   planned: PlannedMail,
@@ -204,9 +240,7 @@ export async function stampVersion(
     );
   }
   if (files.length === 0) return stamped;
-  const made = entityOf(withFiles(stamped.octets, stamped.entity, files, newBoundary));
-  if (!made) throw new Error('a mail that was readable is not any more');
-  return { ...stamped, ...made };
+  return withContent(stamped, entityOf(withFiles(stamped.octets, stamped.entity, files, newBoundary)));
 }
 
 /** Its recipient has sent it again for decryption: it comes from inside, but its content is a stranger's. */
@@ -270,7 +304,5 @@ function withEdits(version: Version, edits: readonly HeaderEdit[]): Version {
   const { octets, entity } = version;
   const header = gather(applyEdits(windowOf(octets, 0, entity.header.end), entity.header, edits));
   const rest = windowOf(octets, entity.header.end, octets.sizeBytes);
-  const made = entityOf(joinOctets([octetsOf(header), rest]));
-  if (!made) throw new Error('a mail that was readable is not any more');
-  return { ...version, ...made };
+  return withContent(version, entityOf(joinOctets([octetsOf(header), rest])));
 }

@@ -2,6 +2,7 @@
  * Nobody falls out of a group, or keeps or loses a seat, by the way in which a directory is built: OpenLDAP on the other side.
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -16,7 +17,7 @@ import { usersService } from '#node/admin/features/users/users/users-service.ts'
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { readPeople } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { publishReceivePolicy } from '#node/mail/protect/receive-config/recipient-policy.ts';
+import { receiveConfigJob } from '#node/mail/protect/receive-config/published-file.ts';
 import type { Ruling } from '#node/mail/protect/requests/policy-scope.ts';
 import { absenceOf } from '#node/mail/protect/requests/recipient-facts.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
@@ -280,7 +281,7 @@ describe('former addresses', () => {
       stage.by('uwe'),
     );
     mkdirSync(dirname(layout.receivePolicy), { recursive: true });
-    publishReceivePolicy(layout, models, log).stop();
+    receiveConfigJob(layout, models, log).publishRecipients();
     assert.match(readFileSync(layout.receivePolicy, 'utf8'), /eva\.first@.*eva\.old@/, 'and are let in');
     await usersService(stage.parts).enroll({ address: at('eva.desk'), name: 'Desk' }, stage.by('uwe'));
     mails('kim', 'kim', 'eva.old');

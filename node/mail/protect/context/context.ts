@@ -1,0 +1,48 @@
+/** The dependencies that most modules of `protect` share. Each module picks the ones it needs. */
+
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export interface ProtectContext {
+  readonly settings: Settings;
+  readonly layout: Layout;
+  readonly node: string;
+  readonly hostname: string;
+  readonly models: ReadModels;
+  readonly feed: Pick<ModelsFeed, 'reached'>;
+  readonly nowMs: () => number;
+  readonly log: Log;
+}
+
+/** Resolves when the read models include everything that is in the event log now. */
+export async function catchUp({
+  ledger,
+  feed,
+}: Pick<ProtectContext, 'feed'> & { readonly ledger: Pick<LedgerPort, 'head'> }): Promise<void> {
+  await feed.reached((await ledger.head()).position);
+}
+
+/** Decrypts a password or private key that is stored in the event log. */
+export async function openSecret(keys: Pick<KeysPort, 'openToken'>, token: string): Promise<string> {
+  return Buffer.from(await keys.openToken({ purpose: 'server-password', token })).toString('utf8');
+}
+
+/** Opens a sealed file for the duration of `use`. */
+export async function withSealedFile<Header, Result>(
+  path: string,
+  keys: Pick<KeysPort, 'openSealedKey'>,
+  use: (file: OpenedFile<Header>) => Result | Promise<Result>,
+): Promise<Result> {
+  const file = await openSealedFile<Header>(path, (box) => keys.openSealedKey({ box }));
+  try {
+    return await use(file);
+  } finally {
+    file.close();
+  }
+}

@@ -1,0 +1,55 @@
+/** Stage `classify`: gathers everything that the rules may ask about a message, its sender and its recipients. */
+
+import { firstValue } from '#domain/formats/mime/header.ts';
+import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
+import type { CompiledRuleBook } from '#domain/policy/compile.ts';
+import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import { keepTlsReport } from '../../tls-received/store-report.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import type { AskFacts, Known, PolicySnapshot } from '../contracts/requests.ts';
+import { planMail } from '../plan/decide.ts';
+import { waitForPeople, withFailedLookups } from '../plan/pending-lookups.ts';
+import { classify, keysToFind } from './classify.ts';
+import { findKeys } from './find-keys.ts';
+
+export interface Classification extends Known<PolicySnapshot> {
+  readonly mail: ClassifiedMail;
+}
+
+/** Also searches for recipient keys that a rule needs and that are not known yet. */
+export async function classifyWithKeys(
+  parsed: ParsedMail,
+  askFacts: AskFacts<PolicySnapshot>,
+  { ask, settings }: LinePorts,
+): Promise<Classification> {
+  const askPeople = (addresses: readonly string[]): Promise<null> => ask('people', { addresses });
+  const first = await classify(parsed, askFacts, askPeople);
+  const bookOf = (recipient: string): CompiledRuleBook => first.policyOf(recipient).book;
+  // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
+  if (hasUnknownUser(first.mail))
+    waitForPeople(planMail(first.mail, bookOf), parsed.header.session.receivedAtMs, Date.now());
+  const wanted = keysToFind(first.mail, bookOf);
+  const messageId = firstValue(parsed.entity.header, 'message-id');
+  const name = { spoolId: parsed.header.spoolId, messageId };
+  const { mayHaveChanged, failed } = await findKeys(wanted, name, Date.now(), ask);
+  const known = mayHaveChanged ? await classify(parsed, askFacts, askPeople) : first;
+  const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
+  return { ...known, mail: withFailedLookups(known.mail, failed, allowsUnencrypted) };
+}
+
+const hasUnknownUser = ({ facts, recipientFacts }: ClassifiedMail): boolean =>
+  facts.senderPerson?.unknown !== undefined ||
+  [...recipientFacts.values()].some(({ person }) => person?.unknown !== undefined);
+
+/** Adds the SPF, DKIM, DMARC and ARC results, if there are any. Stores the message's content if it is a TLS report. */
+export function withAuthentication(
+  mail: ClassifiedMail,
+  checked: CheckedMail | null,
+  { settings }: LinePorts,
+): ClassifiedMail {
+  const result = checked
+    ? { ...mail, checked, facts: { ...mail.facts, authentication: checked.words } }
+    : mail;
+  keepTlsReport(result, settings.layout, Date.now());
+  return result;
+}

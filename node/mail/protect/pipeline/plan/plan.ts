@@ -1,0 +1,78 @@
+/** Stage `plan`: applies the rules, then handles messages that must wait or that the gateway answers itself. */
+
+import type { Zone } from '#domain/formats/smtp/envelope.ts';
+import type { OpenedMail, OutgoingNotice, PlannedMail } from '#domain/mail/stages.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
+import type { LinePorts } from '../contracts/ports.ts';
+import type { Known, PolicySnapshot } from '../contracts/requests.ts';
+import { answerChallenge } from './acme-challenge.ts';
+import { keepQuarantined } from './adopted-message.ts';
+import { decideMail } from './decide.ts';
+import { bounceAmbiguousReset } from './password-reset.ts';
+import { waitForLookups, waitForPeople } from './pending-lookups.ts';
+import { answerTakeBack } from './recall.ts';
+
+interface Planning {
+  readonly mail: PlannedMail;
+  /** Replies to ACME challenges. */
+  readonly notices: readonly OutgoingNotice[];
+  /** The decision record; null if none is kept. */
+  readonly record: string | null;
+}
+
+/** Throws if the message has to wait in the spool for a directory or a key lookup. */
+export async function planDelivery(
+  mail: OpenedMail,
+  known: Known<PolicySnapshot>,
+  ports: LinePorts,
+): Promise<Planning> {
+  const { session, releasedAtMs } = mail.header;
+  const decided = decideMail(mail, known, ports.settings.recordsDecisions);
+  let plans = keepQuarantined(decided.plans, ports.left);
+  waitForPeople(plans, session.receivedAtMs, Date.now());
+  const waitedMs = Date.now() - (releasedAtMs ?? session.receivedAtMs);
+  plans = waitForLookups(plans, waitedMs, ports.settings.lookups?.waitMs ?? 0);
+  const challenge = await answerChallenge(mail, plans, ports);
+  plans = await answerTakeBack(mail, challenge.plans, ports);
+  plans = bounceAmbiguousReset(mail, plans, known.facts);
+  plans = await makeKeys(plans, session.zone, ports);
+  return { mail: { ...mail, plans }, notices: challenge.notices, record: decided.record };
+}
+
+/**
+ * Makes the keys that rules ask for (`makeKeys`), where they are missing. The mail goes on without them: nothing of it needs
+ * them.
+ * The plans, with a reason where no key could be made. `zone`: of the mail.
+ */
+export async function makeKeys(
+  plans: readonly RecipientPlan[],
+  zone: Zone,
+  { ask }: Pick<LinePorts, 'ask'>,
+): Promise<RecipientPlan[]> {
+  const made = new Map<string, Promise<Reason | null>>();
+  const make = async (address: string, method: 'smime' | 'openpgp'): Promise<Reason | null> => {
+    const failed = (cause: Reason): Reason =>
+      reason('step.keyNotGenerated', { method: methodName(method), address, cause });
+    try {
+      const keys = await ask('signingKeys', { address, method, byStranger: zone === 'outside' });
+      return keys[method] ? null : failed(reason('cause.notEnrolled'));
+    } catch (error) {
+      return failed((error as Error).message);
+    }
+  };
+  return Promise.all(
+    plans.map(async (plan) => {
+      const wanted = (plan.asks?.makeKeys ?? []).flatMap(({ address, kinds }) =>
+        kinds.map((kind) => {
+          const key = `${kind} ${address}`;
+          const end = made.get(key) ?? make(address, kind);
+          made.set(key, end);
+          return end;
+        }),
+      );
+      const problems = (await Promise.all(wanted)).filter((problem) => problem !== null);
+      return problems.length === 0 ? plan : { ...plan, reasons: [...plan.reasons, ...problems] };
+    }),
+  );
+}
