@@ -12,11 +12,11 @@ const BATCH_CALLS_MAX = 20; // The server takes no more.
 const URL_CHARS_MAX = 3_500; // The server reads 4,000 characters of a path parameter.
 
 let lastInputMs = Date.now();
-function noteInput(): void {
+function recordInput(): void {
   lastInputMs = Date.now();
 }
 for (const event of ['pointerdown', 'keydown', 'wheel', 'touchstart'] as const) {
-  addEventListener(event, noteInput, { passive: true, capture: true });
+  addEventListener(event, recordInput, { passive: true, capture: true });
 }
 
 export const api = createTRPCClient<AdminRouter>({

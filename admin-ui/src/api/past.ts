@@ -16,7 +16,7 @@ export function stopClockAt(atMs: number): void {
 export const shownNowMs = (): number => pastMs ?? Date.now();
 
 /** The address of a page at a moment; null: in the present. By default the page that is shown. */
-export function addressAt(at: string | null, page: string = location.pathname + location.search): string {
+export function urlAt(at: string | null, page: string = location.pathname + location.search): string {
   const { pathname, searchParams } = new URL(page, location.origin);
   if (at === null) searchParams.delete('at');
   else searchParams.set('at', at);

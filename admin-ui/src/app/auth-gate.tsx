@@ -8,7 +8,7 @@ import { setConfirmationPrompt } from '../api/confirmation.ts';
 import { AT } from '../api/past.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
 import { PasswordForm } from '../auth/password-form.tsx';
-import { RETURNED } from '../auth/provider-redirect.ts';
+import { CALLBACK_QUERY } from '../auth/provider-redirect.ts';
 import { SignInPage } from '../auth/sign-in-page.tsx';
 import { SessionContext, useSessionQuery } from '../auth/use-session.ts';
 import { PageHeader } from '../components/layout.tsx';
@@ -17,15 +17,15 @@ import { Shell } from './shell.tsx';
 
 const PastPages = lazy(() => import('./past-pages.tsx'));
 const ProviderReturnPage = lazy(() => import('../auth/provider-return-page.tsx'));
-const SetUpFactorPage = lazy(() => import('../auth/two-factor-setup-page.tsx'));
+const TwoFactorSetupPage = lazy(() => import('../auth/two-factor-setup-page.tsx'));
 
 export function AuthGate() {
   const { t } = useTranslation();
   const session = useSessionQuery();
-  if (RETURNED !== null) {
+  if (CALLBACK_QUERY !== null) {
     return (
       <Suspense>
-        <ProviderReturnPage query={RETURNED} />
+        <ProviderReturnPage query={CALLBACK_QUERY} />
       </Suspense>
     );
   }
@@ -55,12 +55,12 @@ export function AuthGate() {
 
 function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
   // The gateway is content as soon as there is a factor; the page stays until the recovery codes have been seen.
-  const [setsUp, setSetsUp] = useState(false);
-  if (mustSetUpFactor && !setsUp) setSetsUp(true);
-  if (setsUp)
+  const [isSettingUp, setSettingUp] = useState(false);
+  if (mustSetUpFactor && !isSettingUp) setSettingUp(true);
+  if (isSettingUp)
     return (
       <Suspense>
-        <SetUpFactorPage onSetUp={() => setSetsUp(false)} />
+        <TwoFactorSetupPage onSetUp={() => setSettingUp(false)} />
       </Suspense>
     );
   if (AT !== null)
@@ -80,22 +80,22 @@ const ConfirmDialog = lazy(() => import('../auth/confirm-dialog.tsx'));
 
 /** Shows the one dialog in which operators prove again who they are, whenever a call is waiting for that. */
 function Confirmations() {
-  const [resolve, setResolve] = useState<{ give(isConfirmed: boolean): void } | null>(null);
+  const [dialog, setDialog] = useState<{ settle(isConfirmed: boolean): void } | null>(null);
   useEffect(() => {
     let pending: PromiseWithResolvers<boolean> | null = null;
-    const give = (isConfirmed: boolean): void => {
+    const settle = (isConfirmed: boolean): void => {
       pending?.resolve(isConfirmed);
       pending = null;
-      setResolve(null);
+      setDialog(null);
     };
     setConfirmationPrompt(() => {
       pending ??= Promise.withResolvers();
-      setResolve({ give });
+      setDialog({ settle });
       return pending.promise;
     });
-    return () => give(false);
+    return () => settle(false);
   }, []);
-  return <Suspense>{resolve && <ConfirmDialog onAnswer={resolve.give} />}</Suspense>;
+  return <Suspense>{dialog && <ConfirmDialog onAnswer={dialog.settle} />}</Suspense>;
 }
 
 /** The first password was made by the machine and seen by others: before anything else the operator sets another. */

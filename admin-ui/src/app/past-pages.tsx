@@ -5,10 +5,10 @@ import { useQuery } from '@tanstack/react-query';
 import { Outlet, useLocation } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
-import { addressAt, stopClockAt } from '../api/past.ts';
+import { stopClockAt, urlAt } from '../api/past.ts';
 import { SessionContext, useSession } from '../auth/use-session.ts';
 import { ErrorNotice } from '../components/notice.tsx';
-import { ReadingLog } from '../components/replay-progress.tsx';
+import { ReplayProgress } from '../components/replay-progress.tsx';
 import { Shell } from './shell.tsx';
 import './past.css';
 import { Caption, RowTitle } from '../components/text.tsx';
@@ -30,7 +30,7 @@ export default function PastPages({ at }: { at: string }) {
     refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && RETRY_MS,
   });
   const back = (
-    <Anchor href={addressAt(null, page)} size="sm" fw={600} c="inherit" underline="always">
+    <Anchor href={urlAt(null, page)} size="sm" fw={600} c="inherit" underline="always">
       {t('past.back')}
     </Anchor>
   );
@@ -40,7 +40,7 @@ export default function PastPages({ at }: { at: string }) {
         {error ? (
           <ErrorNotice error={error} />
         ) : (
-          <ReadingLog done={data?.done ?? 0} total={data?.total ?? 0} />
+          <ReplayProgress done={data?.done ?? 0} total={data?.total ?? 0} />
         )}
         {back}
       </Stack>

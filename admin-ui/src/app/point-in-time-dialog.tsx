@@ -2,24 +2,24 @@
 import { Button, Group } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { AT, addressAt } from '../api/past.ts';
+import { AT, urlAt } from '../api/past.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { StackForm } from '../components/forms.tsx';
-import { MomentFields } from '../components/point-in-time-fields.tsx';
+import { PointInTimeFields } from '../components/point-in-time-fields.tsx';
 import { BodyText } from '../components/text.tsx';
 
-export default function MomentDialog({ onClose }: { onClose(): void }) {
+export default function PointInTimeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [moment, setMoment] = useState(AT ?? '');
   const go = (event: FormEvent): void => {
     event.preventDefault();
-    location.assign(addressAt(moment));
+    location.assign(urlAt(moment));
   };
   return (
     <Dialog opened title={t('past.open')} onClose={onClose}>
       <StackForm onSubmit={go} gap="md">
         <BodyText>{t('past.explanation')}</BodyText>
-        <MomentFields label={t('past.moment')} initial={moment} onChange={setMoment} />
+        <PointInTimeFields label={t('past.moment')} initial={moment} onChange={setMoment} />
         <Group justify="flex-end">
           <Button type="submit" disabled={moment === ''}>
             {t('past.show')}

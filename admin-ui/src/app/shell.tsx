@@ -33,7 +33,7 @@ import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.ts
 import { Caption } from '../components/text.tsx';
 import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
 
-const PLACES = [
+const NAV_ITEMS = [
   { to: '/', name: 'overview', icon: IconHeartbeat, needs: 'status.overview' },
   { to: '/mails', name: 'mails', icon: IconMail, needs: 'mails.list' },
   { to: '/mail-flow', name: 'mailFlow', icon: IconRoute, needs: 'cloud.list' },
@@ -56,23 +56,23 @@ const PLACES = [
 ] as const;
 
 /** Pages below these can be drawn without a call that is refused, so nothing else would tell that they are closed. */
-const CLOSED_AS_A_WHOLE: readonly string[] = ['/log', '/operators'];
-const isAt = (place: string, path: string): boolean =>
-  path === place || (CLOSED_AS_A_WHOLE.includes(place) && path.startsWith(`${place}/`));
+const RESTRICTED_SECTIONS: readonly string[] = ['/log', '/operators'];
+const isAt = (item: string, path: string): boolean =>
+  path === item || (RESTRICTED_SECTIONS.includes(item) && path.startsWith(`${item}/`));
 
 export function Shell({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
-  const { opened, isAway, burger, open, close } = usePhoneMenu();
+  const { opened, isHidden, burger, open, close } = usePhoneMenu();
   const session = useSession();
   const signOut = useSignOut();
-  const isOffered = ({ needs }: (typeof PLACES)[number]): boolean =>
+  const isOffered = ({ needs }: (typeof NAV_ITEMS)[number]): boolean =>
     [needs].flat().some((one) => session.allowed.includes(one));
-  const places = PLACES.filter((place) => isOffered(place) && (place.name !== 'mailbox' || session.mailbox));
+  const items = NAV_ITEMS.filter((item) => isOffered(item) && (item.name !== 'mailbox' || session.mailbox));
   // The overview is of the whole gateway: who sees one organisation only begins with the first page that is theirs.
-  const [home] = places;
+  const [home] = items;
   const path = useLocation({ select: ({ pathname }) => pathname });
   // In the past a page is also closed when it has nothing of the log: that is said there.
-  const closed = AT === null && PLACES.find((place) => isAt(place.to, path) && !isOffered(place));
+  const closed = AT === null && NAV_ITEMS.find((item) => isAt(item.to, path) && !isOffered(item));
   const shown = closed ? <Forbidden title={t(`${closed.name}.nav`)} /> : children;
   return (
     <AppShell
@@ -98,14 +98,14 @@ export function Shell({ children }: { children: ReactNode }) {
         </Group>
       </AppShell.Header>
       <FocusTrap active={opened}>
-        <AppShell.Navbar p="md" aria-label={t('menu')} inert={isAway} style={{ overflowY: 'auto' }}>
+        <AppShell.Navbar p="md" aria-label={t('menu')} inert={isHidden} style={{ overflowY: 'auto' }}>
           <Group justify="space-between" pb="lg" pt={4} px={6}>
             <Logo />
             <Burger opened={opened} onClick={close} aria-label={t('close')} size="sm" hiddenFrom="sm" />
           </Group>
           <AppShell.Section grow component={ScrollArea} mih={120}>
             <Stack gap={2}>
-              {places.map(({ to, name, icon: Icon }) => (
+              {items.map(({ to, name, icon: Icon }) => (
                 <Link
                   key={to}
                   to={to}
@@ -163,18 +163,18 @@ const DESKTOP_QUERY = '(min-width: 48em)'; // The library's `sm`.
 /** On a phone the menu lies over the page or is out of sight. Escape closes it, and the focus goes back to its button. */
 function usePhoneMenu() {
   const isPhone = !useMediaQuery(DESKTOP_QUERY, true, { getInitialValueInEffect: false });
-  const [isWanted, setWanted] = useState(false);
+  const [isRequested, setRequested] = useState(false);
   const burger = useRef<HTMLButtonElement>(null);
-  const opened = isPhone && isWanted;
+  const opened = isPhone && isRequested;
   const close = (): void => {
     if (opened) burger.current?.focus();
-    setWanted(false);
+    setRequested(false);
   };
   useWindowEvent('keydown', ({ key }) => key === 'Escape' && close());
-  return { opened, isAway: isPhone && !opened, burger, open: () => setWanted(true), close };
+  return { opened, isHidden: isPhone && !opened, burger, open: () => setRequested(true), close };
 }
 
-const MomentDialog = lazy(() => import('./point-in-time-dialog.tsx'));
+const PointInTimeDialog = lazy(() => import('./point-in-time-dialog.tsx'));
 
 /** In the menu, for those who may look at the past. */
 function PastButton() {
@@ -186,7 +186,7 @@ function PastButton() {
       <RowButton leftSection={<IconHistory size={16} aria-hidden />} onClick={() => setOpened(true)}>
         {t('past.open')}
       </RowButton>
-      <Suspense>{opened && <MomentDialog onClose={() => setOpened(false)} />}</Suspense>
+      <Suspense>{opened && <PointInTimeDialog onClose={() => setOpened(false)} />}</Suspense>
     </>
   );
 }

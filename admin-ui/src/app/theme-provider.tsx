@@ -4,9 +4,9 @@ import { type ReactNode, useMemo } from 'react';
 import { useTranslation } from 'react-i18next';
 import { colourScheme, cssVariables, styleNonce, theme } from './theme.ts';
 
-export function Themed({ children }: { children: ReactNode }) {
+export function ThemeProvider({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
-  const worded = useMemo(
+  const localisedTheme = useMemo(
     () =>
       mergeThemeOverrides(theme, {
         components: {
@@ -23,7 +23,7 @@ export function Themed({ children }: { children: ReactNode }) {
   );
   return (
     <MantineProvider
-      theme={worded}
+      theme={localisedTheme}
       cssVariablesResolver={cssVariables}
       defaultColorScheme="auto"
       colorSchemeManager={colourScheme}

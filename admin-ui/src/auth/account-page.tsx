@@ -10,7 +10,7 @@ import { QueryResult } from '../components/query-result.tsx';
 import { toast } from '../components/toast.tsx';
 import { PasswordForm } from './password-form.tsx';
 import { SessionList } from './session-list.tsx';
-import { OwnFactors } from './two-factor-settings.tsx';
+import { TwoFactorSettings } from './two-factor-settings.tsx';
 import { ACCOUNT_KEY } from './use-factors.ts';
 import { useSession } from './use-session.ts';
 
@@ -33,7 +33,7 @@ export function AccountPage() {
   return (
     <>
       <PageHeader title={t('account.title')} lead={t('account.lead')} />
-      {isOwn ? <OwnFactors /> : <Notice tone="calm">{t(`account.${method}`)}</Notice>}
+      {isOwn ? <TwoFactorSettings /> : <Notice tone="calm">{t(`account.${method}`)}</Notice>}
       <ErrorNotice error={end.error} />
       <QueryResult query={sessions}>
         {(rows) => (

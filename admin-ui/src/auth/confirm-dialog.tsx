@@ -40,8 +40,8 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
 /** In another tab: this one keeps what was typed, and the call that waits. */
 function ConfirmAtProvider({ onAuthenticated }: { onAuthenticated(): void }) {
   const { t } = useTranslation();
-  const [isAway, setAway] = useState(false);
-  const trip = useQuery({
+  const [isRedirected, setRedirected] = useState(false);
+  const redirect = useQuery({
     queryKey: ['trip'],
     queryFn: () => beginProviderRedirect(true),
     staleTime: 'static',
@@ -50,7 +50,7 @@ function ConfirmAtProvider({ onAuthenticated }: { onAuthenticated(): void }) {
   const { data: isRecent } = useQuery({
     queryKey: ['is-recent'],
     queryFn: async () => (await api.session.current.query())?.isRecent ?? false,
-    enabled: isAway,
+    enabled: isRedirected,
     gcTime: 0,
     refetchInterval: POLL_MS,
     refetchIntervalInBackground: true,
@@ -60,9 +60,9 @@ function ConfirmAtProvider({ onAuthenticated }: { onAuthenticated(): void }) {
   }, [isRecent, onAuthenticated]);
   return (
     <>
-      <ErrorNotice error={trip.error} />
-      {trip.data && (
-        <Button component="a" href={trip.data} target="_blank" onClick={() => setAway(true)}>
+      <ErrorNotice error={redirect.error} />
+      {redirect.data && (
+        <Button component="a" href={redirect.data} target="_blank" onClick={() => setRedirected(true)}>
           {t('confirm.atProvider')}
         </Button>
       )}

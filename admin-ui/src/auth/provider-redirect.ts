@@ -5,15 +5,15 @@ import { TextError } from '../api/error-text.ts';
 const KEY = 'sealgate-provider';
 
 /** As the provider sent it, before the router writes it anew; null: this is not the way back. */
-export const RETURNED: string | null = location.pathname === '/sign-in/return' ? location.search : null;
+export const CALLBACK_QUERY: string | null = location.pathname === '/sign-in/return' ? location.search : null;
 
 /** Where the browser has to go. */
 export async function beginProviderRedirect(confirms: boolean): Promise<string> {
-  const begun = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
-  if (begun.kind !== 'go') throw new TextError(`provider.${begun.kind}`);
-  const from = RETURNED === null ? location.pathname + location.search : '/';
-  localStorage.setItem(KEY, JSON.stringify({ ticket: begun.ticket, from }));
-  return begun.url;
+  const enrolment = await api.session.beginAtProvider.mutate({ page: location.origin, confirms });
+  if (enrolment.kind !== 'go') throw new TextError(`provider.${enrolment.kind}`);
+  const from = CALLBACK_QUERY === null ? location.pathname + location.search : '/';
+  localStorage.setItem(KEY, JSON.stringify({ ticket: enrolment.ticket, from }));
+  return enrolment.url;
 }
 
 export async function finishProviderRedirect(query: string) {

@@ -9,21 +9,21 @@ import { finishProviderRedirect } from './provider-redirect.ts';
 export default function ProviderReturnPage({ query }: { query: string }) {
   const { t } = useTranslation();
   // The answer of the provider is good once.
-  const trip = useQuery({
+  const redirect = useQuery({
     queryKey: ['trip'],
     queryFn: () => finishProviderRedirect(query),
     staleTime: 'static',
     retry: false,
   });
-  const result = trip.data;
-  const goesOn = trip.isPending || result?.kind === 'signed-in';
+  const result = redirect.data;
+  const isRedirecting = redirect.isPending || result?.kind === 'signed-in';
   return (
     <Center mih="100vh" p="md" component="main">
       <Stack w="100%" maw={480}>
         <Title order={1}>{t('signIn.title')}</Title>
-        {goesOn && <Loader aria-label={t('loading')} />}
-        <ErrorNotice error={trip.error} />
-        {result && !goesOn && (
+        {isRedirecting && <Loader aria-label={t('loading')} />}
+        <ErrorNotice error={redirect.error} />
+        {result && !isRedirecting && (
           <Notice tone={result.kind === 'confirmed' ? 'good' : 'bad'}>
             {result.kind === 'wait'
               ? t('signIn.wait', { count: Math.ceil(result.waitMs / 1000) })
@@ -31,7 +31,7 @@ export default function ProviderReturnPage({ query }: { query: string }) {
           </Notice>
         )}
         {result?.kind === 'not-bound' && <RevealedSecret password={result.subject} />}
-        {!goesOn && result?.kind !== 'confirmed' && <Anchor href="/">{t('provider.back')}</Anchor>}
+        {!isRedirecting && result?.kind !== 'confirmed' && <Anchor href="/">{t('provider.back')}</Anchor>}
       </Stack>
     </Center>
   );

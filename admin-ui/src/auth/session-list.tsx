@@ -24,7 +24,7 @@ export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((ro
         { label: t('sessions.opened'), value: (row) => row.openedAtMs, isTime: true },
         { label: t('sessions.used'), value: (row) => row.usedAtMs, isTime: true },
       ]}
-      line={(row) => (
+      renderRow={(row) => (
         <Group key={row.id} className="sg-row" justify="space-between" gap="sm">
           <div className="sg-long">
             <RowTitle>

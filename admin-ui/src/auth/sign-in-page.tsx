@@ -16,8 +16,12 @@ import { beginProviderRedirect } from './provider-redirect.ts';
 
 export function SignInPage() {
   const { t } = useTranslation();
-  const ways = useQuery({ queryKey: ['ways'], queryFn: () => api.session.ways.query(), staleTime: 0 }).data;
-  const trip = useAction(async () => location.assign(await beginProviderRedirect(false)));
+  const methods = useQuery({
+    queryKey: ['ways'],
+    queryFn: () => api.session.ways.query(),
+    staleTime: 0,
+  }).data;
+  const redirect = useAction(async () => location.assign(await beginProviderRedirect(false)));
   useEffect(() => {
     document.title = `${t('signIn.action')} · Sealgate`;
   }, [t]);
@@ -31,14 +35,16 @@ export function SignInPage() {
             {t('signIn.lead')}
           </Text>
         </Stack>
-        {ways?.provider && (
-          <SecondaryButton {...runs(trip)}>{t('provider.signIn', { name: ways.provider })}</SecondaryButton>
+        {methods?.provider && (
+          <SecondaryButton {...runs(redirect)}>
+            {t('provider.signIn', { name: methods.provider })}
+          </SecondaryButton>
         )}
-        <ErrorNotice error={trip.error} />
+        <ErrorNotice error={redirect.error} />
         <div className="sg-surface" style={{ padding: 'var(--mantine-spacing-lg)' }}>
           <CredentialsForm
             signsIn
-            offersPasskey={ways?.passkeys ?? false}
+            offersPasskey={methods?.passkeys ?? false}
             onAuthenticated={() => invalidate(SESSION_KEY)}
           />
         </div>

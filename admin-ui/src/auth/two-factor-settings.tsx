@@ -23,7 +23,7 @@ import { useSession } from './use-session.ts';
 type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
 
 /** `onSetUp`: a factor is there, and its recovery codes have been seen. */
-export function OwnFactors({ onSetUp }: { onSetUp?(): void }) {
+export function TwoFactorSettings({ onSetUp }: { onSetUp?(): void }) {
   const { t } = useTranslation();
   return (
     <QueryResult query={useFactors()}>
@@ -89,7 +89,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
           </SecondaryButton>
         </Group>
       </Stack>
-      {app.data && <AppDialog begun={app.data} {...{ onAdded, onClose }} />}
+      {app.data && <AppDialog enrolment={app.data} {...{ onAdded, onClose }} />}
       {addsPasskey && <PasskeyDialog known={passkeys.map(({ id }) => id)} {...{ onAdded, onClose }} />}
       {codes.length > 0 && <RecoveryCodes codes={codes} onClose={onKept} />}
     </>
@@ -171,17 +171,17 @@ function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogP
   );
 }
 
-type Begun = Awaited<ReturnType<typeof api.session.beginApp.mutate>>;
+type AppEnrolment = Awaited<ReturnType<typeof api.session.beginApp.mutate>>;
 
 /** Setting up an authenticator app or a passkey, and the recovery codes that come with the first of them. */
-function AppDialog({ begun, ...props }: AddingProps & { begun: Begun }) {
+function AppDialog({ enrolment, ...props }: AddingProps & { enrolment: AppEnrolment }) {
   const { t } = useTranslation();
-  const add = (code: string) => api.session.addApp.mutate({ ticket: begun.ticket, code });
+  const add = (code: string) => api.session.addApp.mutate({ ticket: enrolment.ticket, code });
   return (
     <AddDialog title={t('factors.addApp')} label={t('factors.firstCode')} add={add} {...props}>
       <BodyText>{t('factors.scan')}</BodyText>
-      <img src={begun.picture} alt={t('factors.picture')} width={QR_PX} height={QR_PX} />
-      <RevealedSecret password={begun.secret} />
+      <img src={enrolment.picture} alt={t('factors.picture')} width={QR_PX} height={QR_PX} />
+      <RevealedSecret password={enrolment.secret} />
     </AddDialog>
   );
 }

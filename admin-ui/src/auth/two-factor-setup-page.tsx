@@ -2,17 +2,17 @@
 import { Button, Center, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { PageHeader } from '../components/layout.tsx';
-import { OwnFactors } from './two-factor-settings.tsx';
+import { TwoFactorSettings } from './two-factor-settings.tsx';
 import { useSignOut } from './use-session.ts';
 
-export default function SetUpFactorPage({ onSetUp }: { onSetUp(): void }) {
+export default function TwoFactorSetupPage({ onSetUp }: { onSetUp(): void }) {
   const { t } = useTranslation();
   const signOut = useSignOut();
   return (
     <Center mih="100vh" p="md" component="main">
       <Stack w="100%" maw={560}>
         <PageHeader title={t('factors.demanded')} lead={t('factors.demandedLead')} />
-        <OwnFactors onSetUp={onSetUp} />
+        <TwoFactorSettings onSetUp={onSetUp} />
         <Button variant="subtle" onClick={() => void signOut()}>
           {t('signOut')}
         </Button>

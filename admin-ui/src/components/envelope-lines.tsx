@@ -4,14 +4,14 @@ import { useTranslation } from 'react-i18next';
 import { RowTime } from './format.tsx';
 import { BodyText, RowTitle } from './text.tsx';
 
-interface FromToProps {
+interface EnvelopeLinesProps {
   /** Empty or null: a mail without one. */
   readonly sender: string | null;
   readonly recipients: readonly string[];
   readonly atMs: number;
 }
 
-export function FromTo({ sender, recipients: [first = '', ...others], atMs }: FromToProps) {
+export function EnvelopeLines({ sender, recipients: [first = '', ...others], atMs }: EnvelopeLinesProps) {
   const { t } = useTranslation();
   return (
     <>

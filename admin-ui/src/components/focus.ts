@@ -17,7 +17,7 @@ interface Place {
 /** The last place in the page, and in each layer over it. */
 let places: Place[] = [];
 let isDropped = false;
-let isByKey = false;
+let usesKeyboard = false;
 
 const isFocusable = (one: Element | null | undefined): one is HTMLElement =>
   one instanceof HTMLElement && one.getClientRects().length > 0 && !one.matches(':disabled');
@@ -33,7 +33,7 @@ function moveFocus(element: HTMLElement): void {
 
 /** Who uses a pointer keeps the view as it is. */
 function reveal(element: HTMLElement): void {
-  if (isByKey && element.offsetHeight < innerHeight) element.scrollIntoView({ block: 'nearest' });
+  if (usesKeyboard && element.offsetHeight < innerHeight) element.scrollIntoView({ block: 'nearest' });
 }
 
 function rememberFocus({ target: element }: FocusEvent): void {
@@ -79,7 +79,7 @@ export function keepFocus(): void {
     addEventListener(
       type,
       () => {
-        isByKey = type === 'keydown';
+        usesKeyboard = type === 'keydown';
       },
       true,
     );

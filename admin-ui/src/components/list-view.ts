@@ -44,7 +44,7 @@ export function applyView<Row>(
   { search, filters, order }: ListView,
 ): readonly Row[] {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  const fitting = rows.filter((row) => {
+  const matching = rows.filter((row) => {
     if (columns.some((c) => Object.hasOwn(filters, c.label) && filters[c.label] !== textOf(c, row)))
       return false;
     if (words.length === 0) return true;
@@ -52,10 +52,10 @@ export function applyView<Row>(
     return words.every((word) => all.some((text) => text.includes(word)));
   });
   const by = order === '' ? undefined : columns[Math.abs(Number(order))];
-  if (!by) return fitting;
+  if (!by) return matching;
   const sign = order.startsWith('-') ? -1 : 1;
   const { compare } = new Intl.Collator(undefined, { numeric: true });
-  return fitting.sort((a, b) => {
+  return matching.sort((a, b) => {
     const [x, y] = [by.value(a), by.value(b)];
     if (x === null || y === null) return Number(x === null) - Number(y === null);
     return sign * (typeof x === 'number' && typeof y === 'number' ? x - y : compare(String(x), String(y)));

@@ -23,8 +23,8 @@ interface RowListProps<Row> {
   readonly name: string;
   readonly rows: readonly Row[];
   readonly columns: readonly Column<Row>[];
-  /** With a key. */
-  line(row: Row): ReactNode;
+  /** The returned element needs a `key`. */
+  renderRow(row: Row): ReactNode;
   /** Shown when there is nothing at all. */
   readonly empty?: ReactNode;
   /** Where there are more than `rows`: a sentence that says which these are, and where the others can be had. */
@@ -36,16 +36,16 @@ interface RowListProps<Row> {
  *
  * It stands inside a `<Surface flush>`. A list that is seen at a glance has no fields above it, only the way to the file.
  */
-export function RowList<Row>({ name, rows, columns, line, empty, cut }: RowListProps<Row>) {
+export function RowList<Row>({ name, rows, columns, renderRow, empty, cut }: RowListProps<Row>) {
   const { t } = useTranslation();
   const [chosen, setChosen] = useState(ALL);
-  const [wanted, setPage] = useState(0);
+  const [requested, setPage] = useState(0);
   if (rows.length === 0) return empty;
-  if (rows.length === 1) return rows.map(line);
+  if (rows.length === 1) return rows.map(renderRow);
   const isLong = rows.length > SHORT_LIST_ROWS_MAX;
   const view = isLong ? chosen : ALL;
-  const fitting = applyView(rows, columns, view);
-  const page = Math.max(0, Math.min(wanted, Math.ceil(fitting.length / PAGE_ROWS) - 1));
+  const matching = applyView(rows, columns, view);
+  const page = Math.max(0, Math.min(requested, Math.ceil(matching.length / PAGE_ROWS) - 1));
   const onView = (change: Partial<ListView>): void => {
     setChosen({ ...view, ...change });
     setPage(0);
@@ -53,8 +53,8 @@ export function RowList<Row>({ name, rows, columns, line, empty, cut }: RowListP
   return (
     <>
       {isLong && <ListFields {...{ rows, columns, view, onView }} />}
-      {fitting.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(line)}
-      {fitting.length === 0 && (
+      {matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(renderRow)}
+      {matching.length === 0 && (
         <EmptyState icon={<IconSearchOff />} title={t('nothingFound.title')}>
           {t('list.nothingFits')}
         </EmptyState>
@@ -62,13 +62,13 @@ export function RowList<Row>({ name, rows, columns, line, empty, cut }: RowListP
       <Group className="sg-row" py={6} gap="sm" justify="flex-end">
         {isLong && (
           <Box flex={1}>
-            <Pager page={page} total={fitting.length} pageRows={PAGE_ROWS} onPage={setPage} />
+            <Pager page={page} total={matching.length} pageRows={PAGE_ROWS} onPage={setPage} />
           </Box>
         )}
         <ExportButton
           name={name}
           columns={columns}
-          rows={() => ({ rows: fitting, gaps: cut ? [cut] : [] })}
+          rows={() => ({ rows: matching, gaps: cut ? [cut] : [] })}
         />
       </Group>
       {cut && <Caption className="sg-row">{cut}</Caption>}
@@ -134,8 +134,8 @@ interface PagedListProps<Row> {
     readonly total: number;
   }>;
   readonly columns: readonly Column<Row>[];
-  /** With a key. */
-  line(row: Row): ReactNode;
+  /** The returned element needs a `key`. */
+  renderRow(row: Row): ReactNode;
 }
 
 /** A long list that the gateway searches, sorts and gives in pages; and what it says when it is empty, or nothing in it is found. */
@@ -178,7 +178,7 @@ export function PagedList<Row>(props: PagedListProps<Row>) {
         {({ rows, total }) => (
           <>
             <Surface title={props.title} flush>
-              {rows.map(props.line)}
+              {rows.map(props.renderRow)}
               {rows.length === 0 &&
                 (search === '' ? (
                   props.empty

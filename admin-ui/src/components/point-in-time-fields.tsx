@@ -12,14 +12,14 @@ function localTime(moment: string): string {
   return new Date(time.getTime() - time.getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 16);
 }
 
-interface MomentFieldsProps {
+interface PointInTimeFieldsProps {
   readonly label: string;
   /** As the gateway reads it; empty: none. */
   readonly initial: string;
   onChange(moment: string): void;
 }
 
-export function MomentFields({ label, initial, onChange }: MomentFieldsProps) {
+export function PointInTimeFields({ label, initial, onChange }: PointInTimeFieldsProps) {
   const { t } = useTranslation();
   const [typed, setTyped] = useState({
     time: localTime(initial),

@@ -3,7 +3,7 @@ import { Progress, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { BodyText } from './text.tsx';
 
-export function ReadingLog({ done, total }: { readonly done: number; readonly total: number }) {
+export function ReplayProgress({ done, total }: { readonly done: number; readonly total: number }) {
   const { t } = useTranslation();
   return (
     <Stack gap="xs" role="status">

@@ -7,7 +7,7 @@ import { initReactI18next } from 'react-i18next';
 export const LANGUAGES = { en: 'English', de: 'Deutsch', nl: 'Nederlands' } as const;
 export type Language = keyof typeof LANGUAGES;
 
-const STORED = 'sealgate-language';
+const STORAGE_KEY = 'sealgate-language';
 const CATALOGUES = { en: () => import('./en.ts'), de: () => import('./de.ts'), nl: () => import('./nl.ts') };
 
 const isLanguage = (text: string | null): text is Language => text !== null && Object.hasOwn(LANGUAGES, text);
@@ -15,7 +15,7 @@ const isLanguage = (text: string | null): text is Language => text !== null && O
 function preferredLanguage(): Language {
   let stored: string | null = null;
   try {
-    stored = localStorage.getItem(STORED);
+    stored = localStorage.getItem(STORAGE_KEY);
   } catch {
     // Storage is switched off: the browser's language decides.
   }
@@ -34,7 +34,7 @@ export async function setLanguage(language: Language): Promise<void> {
   await i18next.changeLanguage(language);
   document.documentElement.lang = language;
   try {
-    localStorage.setItem(STORED, language);
+    localStorage.setItem(STORAGE_KEY, language);
   } catch {
     // Then it lasts for this visit.
   }

@@ -28,9 +28,9 @@ export function ApprovalPolicyCard() {
 function Policy({ policy }: { policy: ApprovalPolicy }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [wanted, setWanted] = useState<ApprovalPolicy['demandedFor'] | null>(null);
+  const [requested, setRequested] = useState<ApprovalPolicy['demandedFor'] | null>(null);
   const { demandedFor, acts, ownActs, persons } = policy;
-  const shown = wanted ?? demandedFor;
+  const shown = requested ?? demandedFor;
   const isChanged = acts.some((act) => shown.includes(act) !== demandedFor.includes(act));
   const [saving, setSaving] = useState(false);
   const canDemand = (act: string): boolean => (persons[act] ?? 0) > 1;
@@ -43,7 +43,7 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
       if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
       toast(t('approvals.asked'));
     }
-    setWanted(null);
+    setRequested(null);
   };
   return (
     <Stack gap="sm">
@@ -61,14 +61,14 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
             (!canDemand(act) && !demandedFor.includes(act))
           }
           onChange={({ currentTarget: { checked } }) =>
-            setWanted(checked ? [...shown, act] : shown.filter((one) => one !== act))
+            setRequested(checked ? [...shown, act] : shown.filter((one) => one !== act))
           }
         />
       ))}
       {isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('consentPolicy.save')}</Button>
-          <SecondaryButton onClick={() => setWanted(null)}>{t('cancel')}</SecondaryButton>
+          <SecondaryButton onClick={() => setRequested(null)}>{t('cancel')}</SecondaryButton>
           <BodyText role="status">{t('consentPolicy.unsaved')}</BodyText>
         </Group>
       )}

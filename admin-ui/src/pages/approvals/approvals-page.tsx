@@ -39,7 +39,7 @@ export function ApprovalsPage() {
         { label: t('reason.label'), value: (row) => row.reason },
         { label: t('list.state'), value: (row) => t(`approvals.state.${row.state}`), filter: true },
       ]}
-      line={(row) => <ApprovalItem key={row.id} row={row} onDecide={setDeciding} />}
+      renderRow={(row) => <ApprovalItem key={row.id} row={row} onDecide={setDeciding} />}
     />
   );
   return (
@@ -122,7 +122,7 @@ function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: Appro
   const can = useCan();
   const { decision, state } = row;
   const isOpen = state === 'waiting' || state === 'approved';
-  const decides = isOpen && can('approvals.decide');
+  const canDecide = isOpen && can('approvals.decide');
   return (
     <div className="sg-row">
       <Group justify="space-between" align="flex-start" gap="sm">
@@ -160,7 +160,7 @@ function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: Appro
         {isOpen && <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs) })}</Caption>}
       </Stack>
       {state === 'approved' && row.isOwn && <BodyText mt="xs">{t('approvals.yourTurn')}</BodyText>}
-      {decides && (row.mayApprove || row.isOwn) && (
+      {canDecide && (row.mayApprove || row.isOwn) && (
         <Group gap="xs" mt="sm">
           {state === 'waiting' && row.mayApprove && (
             <Button size="compact-sm" onClick={() => onDecide({ row, decision: 'approve' })}>

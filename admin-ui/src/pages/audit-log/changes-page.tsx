@@ -6,15 +6,15 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { addressAt } from '../../api/past.ts';
+import { urlAt } from '../../api/past.ts';
 import { formatDateTime } from '../../components/format.tsx';
 import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { RowList } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { MomentFields } from '../../components/point-in-time-fields.tsx';
+import { PointInTimeFields } from '../../components/point-in-time-fields.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { ReadingLog } from '../../components/replay-progress.tsx';
+import { ReplayProgress } from '../../components/replay-progress.tsx';
 import { Caption, Hint, LongText, StatusBadge } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { DraftDiff } from '../policy/draft-diff.tsx';
@@ -36,7 +36,7 @@ export function ChangesPage() {
     <>
       <PageHeader title={t('past.difference.title')} lead={t('past.difference.lead')} />
       <AuditLogTabs />
-      <MomentsForm key={`${from} ${to}`} from={from} to={to} onRefresh={() => setRun(run + 1)} />
+      <RangeForm key={`${from} ${to}`} from={from} to={to} onRefresh={() => setRun(run + 1)} />
       {from === '' ? (
         <EmptyState icon={<IconHistory />} title={t('past.difference.choose.title')}>
           {t('past.difference.choose.text')}
@@ -48,7 +48,7 @@ export function ChangesPage() {
   );
 }
 
-function MomentsForm({ onRefresh, ...given }: { from: string; to: string; onRefresh(): void }) {
+function RangeForm({ onRefresh, ...given }: { from: string; to: string; onRefresh(): void }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
   const form = useForm(given);
@@ -61,12 +61,16 @@ function MomentsForm({ onRefresh, ...given }: { from: string; to: string; onRefr
   return (
     <form onSubmit={compare}>
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="sm">
-        <MomentFields
+        <PointInTimeFields
           label={t('past.difference.from')}
           initial={from}
           onChange={form.field('from').onChange}
         />
-        <MomentFields label={t('past.difference.to')} initial={to} onChange={form.field('to').onChange} />
+        <PointInTimeFields
+          label={t('past.difference.to')}
+          initial={to}
+          onChange={form.field('to').onChange}
+        />
       </SimpleGrid>
       <Button type="submit" mt="sm" disabled={from === ''}>
         {t('past.difference.compare')}
@@ -91,7 +95,11 @@ function Compared({ from, to }: { from: string; to: string }) {
   return (
     <QueryResult query={query}>
       {(found) =>
-        found.state === 'ready' ? <Differences found={found} /> : !query.error && <ReadingLog {...found} />
+        found.state === 'ready' ? (
+          <Differences found={found} />
+        ) : (
+          !query.error && <ReplayProgress {...found} />
+        )
       }
     </QueryResult>
   );
@@ -127,7 +135,7 @@ function Differences({ found: { from, to, events, total, rows } }: { found: Diff
           name={t('past.difference.title')}
           rows={rows}
           columns={columns}
-          line={(row) => <ChangeItem key={`${row.section} ${row.id}`} row={row} />}
+          renderRow={(row) => <ChangeItem key={`${row.section} ${row.id}`} row={row} />}
           empty={
             <EmptyState icon={<IconHistory />} title={t('past.difference.none.title')}>
               {t('past.difference.none.text')}
@@ -154,7 +162,7 @@ function ChangeItem({ row }: { row: Row }) {
       )}
       {row.events.map(({ position, kind, atMs, actor, reason }) => (
         <Caption key={position} long>
-          <Anchor inherit underline="always" href={addressAt(position, '/log')} title={t('past.atPosition')}>
+          <Anchor inherit underline="always" href={urlAt(position, '/log')} title={t('past.atPosition')}>
             #{position}
           </Anchor>{' '}
           · {formatDateTime(atMs)} · {t(`event.${kind}`, kind)} · {actor}

@@ -6,7 +6,7 @@ import { IconChevronRight } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
-import { addressAt } from '../../api/past.ts';
+import { urlAt } from '../../api/past.ts';
 import type { AuditRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { formatDateTime, RowTime } from '../../components/format.tsx';
@@ -56,7 +56,7 @@ export function EventItem({ row, title, children }: EventItemProps) {
           </Caption>
           <Group gap="md" my={6}>
             {can('audit.moment') && (
-              <Anchor size="sm" href={addressAt(row.position, '/rules')}>
+              <Anchor size="sm" href={urlAt(row.position, '/rules')}>
                 {t('past.atPosition')}
               </Anchor>
             )}

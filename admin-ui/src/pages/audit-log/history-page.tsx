@@ -95,7 +95,7 @@ function History({ thing }: { thing: HistorySubject }) {
               name={t('past.history.title')}
               rows={rows.toReversed()}
               columns={eventColumns<(typeof rows)[number]>(t)}
-              line={({ rule, ...row }) => (
+              renderRow={({ rule, ...row }) => (
                 <EventItem
                   key={row.position}
                   row={row}

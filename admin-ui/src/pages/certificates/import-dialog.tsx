@@ -35,7 +35,7 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
           {t('importMany.open')}
         </TextLink>
         {files.map((one) => (
-          <OneFile
+          <FileResult
             key={one.file.name}
             one={one}
             busy={isPending}
@@ -54,18 +54,18 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
   );
 }
 
-interface OneFileProps {
+interface FileResultProps {
   readonly one: ImportedFile;
   readonly busy: boolean;
   onLeave(): void;
   onPassword(password: string): void;
 }
 
-function OneFile({ one, busy, onLeave, onPassword }: OneFileProps) {
+function FileResult({ one, busy, onLeave, onPassword }: FileResultProps) {
   const { t } = useTranslation();
   const { file, state, report, error } = one;
   if (state === 'locked') {
-    return <AskPassword name={file.name} tried={one.password} busy={busy} onPassword={onPassword} />;
+    return <PasswordPrompt name={file.name} tried={one.password} busy={busy} onPassword={onPassword} />;
   }
   if (state === 'failed') {
     return (
@@ -94,7 +94,7 @@ function Confirm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string)
   );
 }
 
-interface AskPasswordProps {
+interface PasswordPromptProps {
   readonly name: string;
   /** The one that did not open it; empty before the first. */
   readonly tried: string;
@@ -102,7 +102,7 @@ interface AskPasswordProps {
   onPassword(password: string): void;
 }
 
-function AskPassword({ name, tried, busy, onPassword }: AskPasswordProps) {
+function PasswordPrompt({ name, tried, busy, onPassword }: PasswordPromptProps) {
   const { t } = useTranslation();
   const form = useForm({ password: '' });
   const { password } = form.values;
@@ -180,7 +180,7 @@ function useImport() {
   const put = (changed: ImportedFile): void =>
     setFiles((all) => all.map((one) => (one.file === changed.file ? changed : one)));
 
-  async function take(one: ImportedFile, step: Step, then: 'looked-at' | 'imported'): Promise<void> {
+  async function runStep(one: ImportedFile, step: Step, then: 'looked-at' | 'imported'): Promise<void> {
     const { file, password } = one;
     try {
       if (file.size > FILE_BYTES_MAX) throw new TextError('import.tooBig');
@@ -192,14 +192,14 @@ function useImport() {
     }
   }
 
-  const preview = useAction(async (wanted: readonly ImportedFile[]) => {
-    for (const one of wanted)
-      await take(one, (content) => api.certificates.look.mutate(content), 'looked-at');
+  const preview = useAction(async (requested: readonly ImportedFile[]) => {
+    for (const one of requested)
+      await runStep(one, (content) => api.certificates.look.mutate(content), 'looked-at');
   });
   const record = useMutation({
     mutationFn: async (reason: string) => {
       for (const one of files.filter(({ state }) => state === 'looked-at')) {
-        await take(one, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
+        await runStep(one, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
       }
     },
     onSettled: () => invalidate(['certificates']),

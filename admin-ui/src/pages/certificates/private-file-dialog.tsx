@@ -42,11 +42,11 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
   const form = useForm({ password: '' });
   const { password } = form.values;
   const consent = useApproval(props.about, props.opened);
-  const gives = consent === 'not-needed' || consent === 'approved';
+  const canExport = consent === 'not-needed' || consent === 'approved';
 
   const perform = async (reason: string): Promise<void> => {
     try {
-      saveFile(await props.onSave(gives ? password : '', reason));
+      saveFile(await props.onSave(canExport ? password : '', reason));
       toast(t('export.saved'));
     } catch (error) {
       redirectForApproval(error);
@@ -60,9 +60,9 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
       opened={props.opened}
       title={props.title}
       explanation={props.explanation}
-      action={t(gives ? 'export.save' : 'approvals.ask')}
-      dangerous={gives}
-      blocked={consent === 'waiting' || (gives && password.length < PASSWORD_CHARS_MIN)}
+      action={t(canExport ? 'export.save' : 'approvals.ask')}
+      dangerous={canExport}
+      blocked={consent === 'waiting' || (canExport && password.length < PASSWORD_CHARS_MIN)}
       onClose={props.onClose}
       onConfirm={perform}
     >
@@ -72,7 +72,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
           <TextLink to="/approvals">{t('approvals.toRequests')}</TextLink>
         </Notice>
       )}
-      {gives && (
+      {canExport && (
         <PasswordInput
           label={t('export.password')}
           description={t('export.passwordHelp', { count: PASSWORD_CHARS_MIN })}

@@ -26,7 +26,7 @@ interface ClusterDialogsProps {
 export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) {
   const close = (): void => onOpen(null);
   const { members, replacement, external } = status;
-  const meant = dialog && 'node' in dialog ? members.find(({ node }) => node === dialog.node) : undefined;
+  const selected = dialog && 'node' in dialog ? members.find(({ node }) => node === dialog.node) : undefined;
   switch (dialog?.kind) {
     case 'form':
       return <CreateClusterDialog onClose={close} />;
@@ -41,14 +41,16 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
     case 'end-replacement':
       return replacement && <EndReplacementDialog name={replacement.name} onClose={close} />;
     case 'drain':
-      return meant && <DrainDialog member={meant} onClose={close} />;
+      return selected && <DrainDialog member={selected} onClose={close} />;
     case 'remove': {
       const shared = { members, isExternal: external !== '', onClose: close };
-      return meant && <RemoveDialog key={meant.node} member={meant} {...shared} />;
+      return selected && <RemoveDialog key={selected.node} member={selected} {...shared} />;
     }
     case 'replace': {
       const onBegun = (): void => onOpen({ kind: 'follow' });
-      return meant && <ReplaceDialog key={meant.node} member={meant} onClose={close} onBegun={onBegun} />;
+      return (
+        selected && <ReplaceDialog key={selected.node} member={selected} onClose={close} onBegun={onBegun} />
+      );
     }
     case undefined:
       return null;

@@ -14,14 +14,14 @@ import { Notice } from '../../components/notice.tsx';
 import { BodyText, Hint } from '../../components/text.tsx';
 
 const REFRESH_MS = 5_000;
-const MOVING_MS = 1_000;
+const MOVING_POLL_MS = 1_000;
 
 export function ClusterKeyCard() {
   const { t } = useTranslation();
   const { data } = useQuery({
     queryKey: ['keyHome'],
-    queryFn: () => api.keyHome.status.query(),
-    refetchInterval: ({ state }) => (state.data?.move ? MOVING_MS : REFRESH_MS),
+    queryFn: () => api.keyHome.status.query(), // legacy name
+    refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
   });
   if (!data) return null;
   const { home, move, gateways, missing, surplus } = data;
@@ -102,7 +102,7 @@ function Move({ to, missing }: { to: MasterKeyStatus['home']; missing: MasterKey
         explanation={t(`${texts}.text`)}
         action={t(`${texts}.action`)}
         onClose={() => setOpened(false)}
-        onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })}
+        onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
         onDone={() => invalidate(['keyHome'])}
       />
     </Group>

@@ -18,11 +18,11 @@ import { Members } from './members.tsx';
 import { UpgradeCard } from './upgrade-card.tsx';
 
 const REFRESH_MS = 5_000;
-const FOLLOWED_MS = 2_000; // While a member goes or is replaced.
+const ACTIVE_POLL_MS = 2_000; // While a member goes or is replaced.
 
 export function ClusterPage() {
   const { t } = useTranslation();
-  if (AT === null) return <ClusterNow />;
+  if (AT === null) return <CurrentCluster />;
   // How the gateways were is not in the log; where their key lived is.
   return (
     <>
@@ -32,7 +32,7 @@ export function ClusterPage() {
   );
 }
 
-function ClusterNow() {
+function CurrentCluster() {
   const { t } = useTranslation();
   const can = useCan();
   const [dialog, setDialog] = useState<ClusterDialog | null>(null);
@@ -40,9 +40,9 @@ function ClusterNow() {
     queryKey: ['cluster'],
     queryFn: () => api.cluster.status.query(),
     refetchInterval: ({ state: { data } }) =>
-      data?.departure || data?.replacement ? FOLLOWED_MS : REFRESH_MS,
+      data?.departure || data?.replacement ? ACTIVE_POLL_MS : REFRESH_MS,
   });
-  useOutcomes(query.data);
+  useCompletionToasts(query.data);
   const isFollowed = dialog?.kind === 'follow';
   const isOver = query.data?.replacement === null;
   useEffect(() => {
@@ -92,7 +92,7 @@ function Standalone({ onForm }: { onForm: (() => void) | null }) {
 }
 
 /** Says when what the cluster was doing with its members has come about, while the page is open. */
-function useOutcomes(status: ClusterStatus | undefined): void {
+function useCompletionToasts(status: ClusterStatus | undefined): void {
   const { t } = useTranslation();
   const before = useRef<ClusterStatus | undefined>(undefined);
   useEffect(() => {

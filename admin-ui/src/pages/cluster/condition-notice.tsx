@@ -28,7 +28,7 @@ interface ConditionNoticeProps {
 
 export function ConditionNotice({ condition, members, reason }: ConditionNoticeProps) {
   const { t } = useTranslation();
-  const names = goneOf(members).join(', ');
+  const names = offlineNames(members).join(', ');
   return (
     <Notice tone={CONDITION_TONES[condition]} title={t(`clusterCondition.${condition}.title`, { names })}>
       <Stack gap={4}>
@@ -43,6 +43,6 @@ export function ConditionNotice({ condition, members, reason }: ConditionNoticeP
   );
 }
 
-export function goneOf(members: readonly MemberSummary[]): string[] {
+export function offlineNames(members: readonly MemberSummary[]): string[] {
   return members.filter(({ alive }) => alive === false).map(({ name }) => name);
 }

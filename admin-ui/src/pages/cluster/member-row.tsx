@@ -35,7 +35,7 @@ export function MemberItem({ member, members, onDrain, onRemove, onReplace }: Me
         <Caption long>{facts.join(' · ')}</Caption>
       </div>
       <Stack gap={4} align="flex-end" style={{ flexShrink: 0 }}>
-        <Presence member={member} />
+        <PresenceBadge member={member} />
         <Flex direction={{ base: 'column', sm: 'row' }} align="flex-end" gap={4}>
           {Object.entries({ replace: onReplace, drain: onDrain, remove: onRemove }).map(
             ([act, onClick]) =>
@@ -56,7 +56,7 @@ export function MemberItem({ member, members, onDrain, onRemove, onReplace }: Me
   );
 }
 
-export function Presence({ member: { alive } }: { member: MemberSummary }) {
+export function PresenceBadge({ member: { alive } }: { member: MemberSummary }) {
   const { t } = useTranslation();
   const [tone, word]: [Tone, string] =
     alive === null ? ['none', 'unknown'] : alive ? ['good', 'there'] : ['bad', 'away'];

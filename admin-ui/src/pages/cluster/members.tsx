@@ -33,7 +33,7 @@ export function Members({ status, onOpen }: MembersProps) {
   const can = useCan();
   const { condition, departure, members, reason, replacement, writable } = status;
   const nameOf = (node: string): string => members.find((member) => member.node === node)?.name ?? node;
-  const opens = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
+  const opener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
     can(procedure) ? () => onOpen(dialog) : null;
   return (
     <Stack gap="lg">
@@ -48,11 +48,11 @@ export function Members({ status, onOpen }: MembersProps) {
       {replacement !== null && (
         <ReplacementNotice
           replacement={replacement}
-          onResume={opens('cluster.replace', { kind: 'follow' })}
-          onEnd={opens('cluster.endReplacement', { kind: 'end-replacement' })}
+          onResume={opener('cluster.replace', { kind: 'follow' })}
+          onEnd={opener('cluster.endReplacement', { kind: 'end-replacement' })}
         />
       )}
-      <Sentences status={status} nameOf={nameOf} />
+      <StatusNotices status={status} nameOf={nameOf} />
       <Surface title={t('cluster.members')} flush>
         <RowList
           name={t('cluster.members')}
@@ -62,7 +62,7 @@ export function Members({ status, onOpen }: MembersProps) {
             { label: t('list.id'), value: (row) => row.node },
             { label: t('list.site'), value: (row) => row.site, filter: true },
           ]}
-          line={(member) => {
+          renderRow={(member) => {
             const { node, isSelf } = member;
             const canRemove = members.length > 1;
             const canReplace = canRemove && !isSelf && writable && replacement === null;
@@ -74,9 +74,9 @@ export function Members({ status, onOpen }: MembersProps) {
                 key={node}
                 member={member}
                 members={members}
-                onDrain={canDrain ? opens('cluster.drain', { kind: 'drain', node }) : null}
-                onRemove={canRemove ? opens('cluster.remove', { kind: 'remove', node }) : null}
-                onReplace={canReplace ? opens('cluster.replace', { kind: 'replace', node }) : null}
+                onDrain={canDrain ? opener('cluster.drain', { kind: 'drain', node }) : null}
+                onRemove={canRemove ? opener('cluster.remove', { kind: 'remove', node }) : null}
+                onReplace={canReplace ? opener('cluster.replace', { kind: 'replace', node }) : null}
               />
             );
           }}
@@ -105,7 +105,7 @@ function Recovery({ status, onOpen }: MembersProps) {
 }
 
 /** What the gateway says itself: steps under way, what to look at, histories that were brought back. */
-function Sentences({ status, nameOf }: { status: ClusterStatus; nameOf: (node: string) => string }) {
+function StatusNotices({ status, nameOf }: { status: ClusterStatus; nameOf: (node: string) => string }) {
   const { t } = useTranslation();
   const { progress, warnings, advice, divergences } = status;
   const notices = (texts: readonly string[], tone: Tone, title: string) =>
@@ -155,7 +155,7 @@ function ClusterFacts({ status }: { status: ClusterStatus }) {
 const REFRESH_MS = 5_000;
 const COUNTS = ['mirrored', 'unmirrored', 'held', 'adopted', 'possibleDoubles'] as const;
 
-/** Nothing while nothing is told. */
+/** The replicas of accepted messages: ours on other gateways, and theirs here. Hidden if the gateway reports none. */
 function CopiesCard() {
   const { t } = useTranslation();
   const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
@@ -180,26 +180,26 @@ interface DepartureNoticeProps {
   readonly canStay: boolean;
 }
 
-/** A gateway was told to give away its mails: how far it is, or why it did not come about, and the way back. */
+/** A gateway is being drained: the progress or the reason for failure, and a button to cancel. */
 function DepartureNotice({ departure, canStay }: DepartureNoticeProps) {
   const { t } = useTranslation();
-  const { node, name, aim, reason, givenUp } = departure;
+  const { node, name, aim: purpose, reason, givenUp } = departure;
   const stay = useAction(
     () => api.cluster.drain.mutate({ member: node, on: false, reason: t('cluster.drain.stay') }),
     { invalidates: [['cluster']] },
   );
-  const isUnderWay = givenUp === '';
-  const again = aim === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
+  const isInProgress = givenUp === '';
+  const again = purpose === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';
   return (
-    <Notice tone="warn" title={t(isUnderWay ? 'cluster.drain.title' : 'cluster.drain.stays', { name })}>
-      {isUnderWay ? <DrainProgress node={node} /> : <BodyText>{givenUp}</BodyText>}
-      <BodyText>{t(isUnderWay ? `cluster.drain.${aim}` : again)}</BodyText>
+    <Notice tone="warn" title={t(isInProgress ? 'cluster.drain.title' : 'cluster.drain.stays', { name })}>
+      {isInProgress ? <DrainProgress node={node} /> : <BodyText>{givenUp}</BodyText>}
+      <BodyText>{t(isInProgress ? `cluster.drain.${purpose}` : again)}</BodyText>
       <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
       <ErrorNotice error={stay.error} />
       {canStay && (
         <Group mt="xs">
           <SecondaryButton size="xs" {...runs(stay)}>
-            {t(isUnderWay ? 'cluster.drain.stay' : 'close')}
+            {t(isInProgress ? 'cluster.drain.stay' : 'close')}
           </SecondaryButton>
         </Group>
       )}

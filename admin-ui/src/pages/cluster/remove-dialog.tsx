@@ -23,11 +23,11 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
   const form = useForm({ withoutDrain: false, toPair: false });
   const { withoutDrain, toPair } = form.values;
   const { name, node, role, alive, isSelf } = member;
-  const isThere = role !== 'witness' && (alive === true || isSelf);
-  const drains = isThere && !withoutDrain;
+  const isOnline = role !== 'witness' && (alive === true || isSelf);
+  const drains = isOnline && !withoutDrain;
   const voters = members.filter(({ role }) => role === 'voter').length;
   const mayBePair = role === 'voter' && voters === VOTERS_OF_PAIR;
-  const steps = stepsOf(member, { isThere, drains, isExternal });
+  const steps = stepsOf(member, { isThere: isOnline, drains, isExternal });
   const remove = async (reason: string): Promise<void> => {
     const { leaves } = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
     toast(t(leaves ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
@@ -45,7 +45,7 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
     >
       <Stack gap="sm">
         <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />
-        {isThere && <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />}
+        {isOnline && <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />}
         {mayBePair && <Checkbox label={t('cluster.remove.toPair')} {...form.checkbox('toPair')} />}
       </Stack>
     </ReasonDialog>
@@ -55,10 +55,10 @@ export function RemoveDialog({ member, members, isExternal, onClose }: RemoveDia
 /** Names of the sentences that say what happens, in order. */
 function stepsOf(
   { role, isSelf }: ClusterMember,
-  { isThere, drains, isExternal }: { isThere: boolean; drains: boolean; isExternal: boolean },
+  { isThere: isOnline, drains, isExternal }: { isThere: boolean; drains: boolean; isExternal: boolean },
 ): string[] {
   const isGateway = role !== 'witness';
-  const mails = drains ? 'drain' : isThere ? 'later' : 'adopted';
+  const mails = drains ? 'drain' : isOnline ? 'later' : 'adopted';
   return [
     ...(isGateway ? [mails] : []),
     isExternal ? 'external' : 'out',

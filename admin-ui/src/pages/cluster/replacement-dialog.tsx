@@ -38,7 +38,7 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
           doneLabel={t('cluster.replace.stepDone')}
           detailOf={(index) => (index === at ? stageText(now, name, t) : null)}
         />
-        {now.stage === 'token' && <Joining key={now.joins} joins={now.joins} reason={reason} />}
+        {now.stage === 'token' && <JoinStep key={now.joins} joins={now.joins} reason={reason} />}
         {departure && !isStuck && <DrainProgress node={node} />}
         {other?.givenUp === '' && <BodyText>{t('cluster.drain.before', { name: other.name })}</BodyText>}
         {isStuck && <ResumeReplacement replacement={replacement} why={departure.givenUp} />}
@@ -52,7 +52,7 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
 }
 
 /** A token for the new machine, made when it is asked for: it is shown once, so another one can be made. */
-function Joining({ joins, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
+function JoinStep({ joins, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
   const { t } = useTranslation();
   const make = useAction(() => api.cluster.token.mutate({ role: joins, reason }));
   if (make.data) return <JoinToken token={make.data} isWitness={joins === 'witness'} />;

@@ -17,7 +17,7 @@ import { useForm } from '../../components/use-form.ts';
 import { StepList, StepTimeline } from './step-list.tsx';
 
 const REFRESH_MS = 5_000;
-const FOLLOWED_MS = 2_000;
+const ACTIVE_POLL_MS = 2_000;
 
 export function UpgradeCard() {
   const { t } = useTranslation();
@@ -26,7 +26,7 @@ export function UpgradeCard() {
   const { data, isError } = useQuery({
     queryKey: ['cluster', 'upgrade'],
     queryFn: () => api.upgrade.status.query(),
-    refetchInterval: ({ state }) => (state.data?.upgrade?.state === 'running' ? FOLLOWED_MS : REFRESH_MS),
+    refetchInterval: ({ state }) => (state.data?.upgrade?.state === 'running' ? ACTIVE_POLL_MS : REFRESH_MS),
     enabled: can('upgrade.status'),
   });
   if (!data) return null;
@@ -123,9 +123,9 @@ const usePlan = (version: string | undefined) =>
 function UpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [typed, setTyped] = useState<string | null>(null);
-  const [settled] = useDebouncedValue(typed, DEBOUNCE_MS);
+  const [debounced] = useDebouncedValue(typed, DEBOUNCE_MS);
   const newest = usePlan(undefined);
-  const plan = usePlan(settled?.trim() || undefined);
+  const plan = usePlan(debounced?.trim() || undefined);
   const version = typed?.trim() ?? newest.data?.version ?? '';
   const offers = newest.data?.offers.join(', ');
   const { data } = plan;

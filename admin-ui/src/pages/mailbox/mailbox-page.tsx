@@ -60,7 +60,7 @@ export function MailboxPage() {
                       { label: t('list.recipient'), value: (row) => row.recipients.join(' ') },
                       { label: t('list.what'), value: (row) => row.subject },
                     ]}
-                    line={(row) => (
+                    renderRow={(row) => (
                       <MailboxItem
                         key={row.id}
                         row={row}

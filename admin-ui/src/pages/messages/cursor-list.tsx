@@ -26,15 +26,15 @@ interface List<Row> extends Gaps {
 }
 
 /** `key`: of the query, with all that is asked for; when it changes, the first page is shown. */
-export function useWaitingPages<Found extends List<unknown>>(
+export function useCursorPages<Found extends List<unknown>>(
   key: readonly unknown[],
   fetchPage: (page: { after: string | null; limit: number }) => Promise<Found>,
 ) {
-  const asked = JSON.stringify(key);
-  const [turned, setTurned] = useState({ asked, places: [] as readonly string[] });
-  const turn = (places: readonly string[]): void => setTurned({ asked, places });
-  const places = turned.asked === asked ? turned.places : [];
-  const after = places.at(-1) ?? null;
+  const filterKey = JSON.stringify(key);
+  const [paging, setPaging] = useState({ filterKey, cursors: [] as readonly string[] });
+  const setCursors = (cursors: readonly string[]): void => setPaging({ filterKey, cursors });
+  const cursors = paging.filterKey === filterKey ? paging.cursors : [];
+  const after = cursors.at(-1) ?? null;
   const query = useQuery({
     queryKey: [...key, after],
     queryFn: () => fetchPage({ after, limit: PAGE_ROWS }),
@@ -42,13 +42,17 @@ export function useWaitingPages<Found extends List<unknown>>(
     staleTime: 0, // A page that is turned back to may have lost its mails.
     refetchInterval: REFRESH_MS,
   });
-  if (turned.asked !== asked) turn([]);
+  if (paging.filterKey !== filterKey) setCursors([]);
   // The mails of the last page have all left.
-  else if (after !== null && !query.isFetching && query.data?.rows.length === 0) turn(places.slice(0, -1));
-  return { query, pages: { asked, fetchPage, places, turn, isTurning: query.isPlaceholderData } };
+  else if (after !== null && !query.isFetching && query.data?.rows.length === 0)
+    setCursors(cursors.slice(0, -1));
+  return {
+    query,
+    pages: { filterKey, fetchPage, cursors, setCursors, isLoadingPage: query.isPlaceholderData },
+  };
 }
 
-export type WaitingPages<Row> = ReturnType<typeof useWaitingPages<List<Row>>>['pages'];
+export type CursorPages<Row> = ReturnType<typeof useCursorPages<List<Row>>>['pages'];
 
 const gapsOf = ({ silent, partial }: Gaps, t: TFunction): (readonly [string, string])[] => [
   ...silent.map((name) => [t('mails.silent.title', { name }), t('mails.silent.untilTakeover')] as const),
@@ -64,55 +68,55 @@ export function GapNotices({ list }: { list: Gaps }) {
   ));
 }
 
-interface WaitingRowsProps<Row> {
+interface CursorListProps<Row> {
   readonly name: string;
   readonly list: List<Row>;
-  readonly pages: WaitingPages<Row>;
+  readonly pages: CursorPages<Row>;
   readonly columns: readonly Column<Row>[];
-  /** With a key. */
-  line(row: Row): ReactNode;
+  /** The returned element needs a `key`. */
+  renderRow(row: Row): ReactNode;
 }
 
 /** Stands inside a `<Surface flush>`. */
-export function WaitingRows<Row>({ name, list, pages, columns, line }: WaitingRowsProps<Row>) {
+export function CursorList<Row>({ name, list, pages, columns, renderRow }: CursorListProps<Row>) {
   const { t } = useTranslation();
-  const foot = useRef<HTMLDivElement>(null);
-  const { asked, fetchPage, places, turn, isTurning } = pages;
+  const footer = useRef<HTMLDivElement>(null);
+  const { filterKey, fetchPage, cursors, setCursors, isLoadingPage } = pages;
   const { rows, next, total } = list;
   if (rows.length === 0) return null;
   const batch = async (after: string | null) => {
     const found = await fetchPage({ after, limit: BATCH_ROWS });
     return { ...found, gaps: gapsOf(found, t).map((words) => words.join('. ')) };
   };
-  const button = (way: 'previous' | 'next', to: readonly string[] | null) => (
+  const button = (direction: 'previous' | 'next', to: readonly string[] | null) => (
     <RowButton
       disabled={to === null}
       onClick={() => {
-        if (to === null || isTurning) return;
-        turn(to);
-        foot.current?.parentElement?.scrollIntoView();
+        if (to === null || isLoadingPage) return;
+        setCursors(to);
+        footer.current?.parentElement?.scrollIntoView();
       }}
     >
-      {t(`pager.${way}`)}
+      {t(`pager.${direction}`)}
     </RowButton>
   );
-  const isLong = next !== null || places.length > 0;
+  const isLong = next !== null || cursors.length > 0;
   return (
     <>
-      {rows.map(line)}
-      <Group ref={foot} className="sg-row" py={6} gap="sm" justify="flex-end">
+      {rows.map(renderRow)}
+      <Group ref={footer} className="sg-row" py={6} gap="sm" justify="flex-end">
         <Hint flex="1 1 auto" role="status">
           {t('pager.total', { count: total })}
-          {isLong && ` · ${t('pager.page', { page: places.length + 1 })}`}
+          {isLong && ` · ${t('pager.page', { page: cursors.length + 1 })}`}
         </Hint>
         {isLong && (
           <Group gap="xs">
-            {button('previous', places.length > 0 ? places.slice(0, -1) : null)}
-            {button('next', next === null ? null : [...places, next])}
+            {button('previous', cursors.length > 0 ? cursors.slice(0, -1) : null)}
+            {button('next', next === null ? null : [...cursors, next])}
           </Group>
         )}
         <ExportButton
-          key={asked}
+          key={filterKey}
           name={name}
           columns={columns}
           rows={() => fetchByCursor(batch, BATCHES_MAX)}

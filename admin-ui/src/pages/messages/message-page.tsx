@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import { addressAt } from '../../api/past.ts';
+import { urlAt } from '../../api/past.ts';
 import type { MessageTrace } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { formatBytes, formatDateTime } from '../../components/format.tsx';
@@ -25,7 +25,7 @@ import './messages.css';
 
 const REFRESH_MS = 3_000;
 /** The mail goes on by itself, or after an operator's word: the page follows it. */
-const GOES_ON: readonly string[] = ['in-line', 'sending', 'held'];
+const ACTIVE_STATES: readonly string[] = ['in-line', 'sending', 'held'];
 const route = getRouteApi('/mails/$spoolId');
 
 export function MessagePage() {
@@ -34,7 +34,8 @@ export function MessagePage() {
   const query = useQuery({
     queryKey: ['mail', spoolId],
     queryFn: () => api.mails.get.query({ spoolId }),
-    refetchInterval: ({ state }) => (GOES_ON.includes(state.data?.mail?.state ?? '') ? REFRESH_MS : false),
+    refetchInterval: ({ state }) =>
+      ACTIVE_STATES.includes(state.data?.mail?.state ?? '') ? REFRESH_MS : false,
   });
   return (
     <>
@@ -97,7 +98,7 @@ function TraceView({ mail }: { mail: MessageTrace }) {
               <Anchor
                 inherit
                 underline="always"
-                href={addressAt(`${decision.position}@${new Date(decision.atMs).toISOString()}`, '/rules')}
+                href={urlAt(`${decision.position}@${new Date(decision.atMs).toISOString()}`, '/rules')}
               >
                 {t('past.atDecision')}
               </Anchor>

@@ -45,37 +45,37 @@ export function MessagesPage() {
   const can = useCan();
   const search = route.useSearch();
   const navigate = route.useNavigate();
-  const { search: words = '', state: _, order: wanted, ...given } = search;
+  const { search: words = '', state: _, order: requested, ...given } = search;
   const [typed, setTyped] = useState({ words, filters: given as MessageFilters });
   const [isOpen, setOpen] = useState(Object.keys(given).length > 0);
-  const [settled] = useDebouncedValue(typed, DEBOUNCE_MS);
+  const [debounced] = useDebouncedValue(typed, DEBOUNCE_MS);
   useEffect(() => {
-    const filters = Object.entries(settled.filters).filter(([, text]) => text !== '');
+    const filters = Object.entries(debounced.filters).filter(([, text]) => text !== '');
     void navigate({
       search: (kept) => ({
-        search: settled.words || undefined,
+        search: debounced.words || undefined,
         state: kept.state,
         order: kept.order,
         ...Object.fromEntries(filters),
       }),
       replace: true,
     });
-  }, [settled, navigate]);
+  }, [debounced, navigate]);
   const state = STATES.find((s) => s !== '' && s === search.state) as MessageRow['state'] | undefined;
-  const order = ORDERS.find((one) => one === wanted);
+  const order = ORDERS.find((one) => one === requested);
   // The gateway sorts the rows of one answer: a long one is asked for, and its pages are turned here.
   const isSorted = order !== undefined && !order.endsWith('atMs');
   const fetchPage = (before: string | null, limit: number) =>
     api.mails.list.query({
-      ...toQueryFilters(settled.filters),
-      search: settled.words,
+      ...toQueryFilters(debounced.filters),
+      search: debounced.words,
       state: state ?? null,
       order,
       before,
       limit,
     });
-  const searchKey = JSON.stringify([settled, state, order]);
-  const [turned, setTurned] = useState({ question: searchKey, page: 0 });
+  const searchKey = JSON.stringify([debounced, state, order]);
+  const [paging, setPaging] = useState({ question: searchKey, page: 0 });
   const query = useInfiniteQuery({
     queryKey: ['mails', 'search', searchKey],
     queryFn: ({ pageParam }) => fetchPage(pageParam, isSorted ? RESPONSE_ROWS_MAX : PAGE_ROWS),
@@ -84,14 +84,14 @@ export function MessagesPage() {
     refetchInterval: !isSorted && REFRESH_MS,
   });
   const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
-  const page = turned.question === searchKey && turned.page * PAGE_ROWS < rows.length ? turned.page : 0;
+  const page = paging.question === searchKey && paging.page * PAGE_ROWS < rows.length ? paging.page : 0;
   const columns: Column<MessageRow>[] = [
     ...messageColumns(t, 'atMs'),
     { label: t('list.state'), value: (row) => t(`mailState.${row.state}`), order: 'state' },
     { label: t('list.details'), value: (row) => describeProtection(row, t).join(', ') },
   ];
-  const isFiltered = Object.values(settled.filters).some((text) => text !== '');
-  const hasCriteria = settled.words !== '' || state !== undefined || isFiltered;
+  const isFiltered = Object.values(debounced.filters).some((text) => text !== '');
+  const hasCriteria = debounced.words !== '' || state !== undefined || isFiltered;
   return (
     <>
       <PageHeader
@@ -176,7 +176,7 @@ export function MessagesPage() {
                   page={page}
                   total={rows.length}
                   pageRows={PAGE_ROWS}
-                  onPage={(to) => setTurned({ question: searchKey, page: to })}
+                  onPage={(to) => setPaging({ question: searchKey, page: to })}
                 />
               </Box>
             )}

@@ -39,24 +39,24 @@ const INDENT_REM = 1;
 /** The structure of a held mail, when somebody asks for it: its way and its parts, never what they say. */
 function QuarantineOutline({ holdId }: { holdId: string }) {
   const { t } = useTranslation();
-  const [wanted, setWanted] = useState(false);
+  const [requested, setRequested] = useState(false);
   const query = useQuery({
     queryKey: ['mail', 'outline', holdId],
     queryFn: () => api.queue.outline.query({ holdId }),
-    enabled: wanted,
+    enabled: requested,
     retry: false,
     staleTime: Number.POSITIVE_INFINITY,
   });
   return (
     <>
       <SubtleButton
-        aria-expanded={wanted}
+        aria-expanded={requested}
         style={{ alignSelf: 'flex-start' }}
-        onClick={() => setWanted(!wanted)}
+        onClick={() => setRequested(!requested)}
       >
-        {t(wanted ? 'outline.hide' : 'outline.show')}
+        {t(requested ? 'outline.hide' : 'outline.show')}
       </SubtleButton>
-      {wanted && <QueryResult query={query}>{(outline) => <Outline outline={outline} />}</QueryResult>}
+      {requested && <QueryResult query={query}>{(outline) => <Outline outline={outline} />}</QueryResult>}
     </>
   );
 }

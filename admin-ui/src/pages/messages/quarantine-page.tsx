@@ -9,7 +9,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { QuarantineList, QuarantineRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { FromTo } from '../../components/envelope-lines.tsx';
+import { EnvelopeLines } from '../../components/envelope-lines.tsx';
 import { SearchField, SortSelect } from '../../components/fields.tsx';
 import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
@@ -17,7 +17,7 @@ import type { Column } from '../../components/list-view.ts';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Caption } from '../../components/text.tsx';
 import { type Form, useForm } from '../../components/use-form.ts';
-import { GapNotices, useWaitingPages, WaitingRows } from './cursor-list.tsx';
+import { CursorList, GapNotices, useCursorPages } from './cursor-list.tsx';
 import { DigestCard } from './digest-card.tsx';
 import { messageColumns } from './message-row.tsx';
 import { QuarantineActions } from './quarantine-actions.tsx';
@@ -38,7 +38,7 @@ export function QuarantinePage() {
   const [filters] = useDebouncedValue(form.values, DEBOUNCE_MS);
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
   const { kind, age, order, ...texts } = filters;
-  const { query, pages } = useWaitingPages(['held', filters], (page) =>
+  const { query, pages } = useCursorPages(['held', filters], (page) =>
     api.queue.heldEverywhere.query({
       ...texts,
       ...page,
@@ -85,10 +85,10 @@ export function QuarantinePage() {
                   </Group>
                 )}
                 <Surface flush>
-                  <WaitingRows
+                  <CursorList
                     name={t('held.page')}
                     {...{ list, pages, columns }}
-                    line={(row) => (
+                    renderRow={(row) => (
                       <QuarantineItem
                         key={row.holdId}
                         row={row}
@@ -180,7 +180,7 @@ function QuarantineItem({ row, isMarked, mark }: QuarantineItemProps) {
         />
       )}
       <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className="sg-row-link">
-        <FromTo sender={row.sender} recipients={row.recipients} atMs={row.heldAtMs} />
+        <EnvelopeLines sender={row.sender} recipients={row.recipients} atMs={row.heldAtMs} />
         <Caption long>{row.gateway === '' ? why : `${why} · ${row.gateway}`}</Caption>
       </Link>
     </div>

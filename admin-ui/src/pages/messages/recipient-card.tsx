@@ -1,15 +1,23 @@
 /** What was decided for one recipient, why, and how its copies travelled. */
 
-import { BodyText, Caption, LongText, MonoText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
-import { Card } from '../../components/layout.tsx';
 import { Group, List, Text } from '@mantine/core';
-import { InMailbox } from './webmail-status.tsx';
+import { useTranslation } from 'react-i18next';
+import type { CopyTrace, MessageTrace, RecipientTrace } from '../../api/types.ts';
+import { formatDateTime } from '../../components/format.tsx';
+import { Card } from '../../components/layout.tsx';
+import {
+  BodyText,
+  Caption,
+  LongText,
+  MonoText,
+  RowTitle,
+  StatusBadge,
+  type Tone,
+} from '../../components/text.tsx';
+import { reasonText } from '../../locale/reasons.ts';
 import { QueuedActions } from './queued-actions.tsx';
 import { Summary } from './summary.tsx';
-import { formatDateTime } from '../../components/format.tsx';
-import { reasonText } from '../../locale/reasons.ts';
-import { type CopyTrace, type MessageTrace, type RecipientTrace } from '../../api/types.ts';
-import { useTranslation } from 'react-i18next';
+import { WebmailStatus } from './webmail-status.tsx';
 
 const END_TONES: Record<RecipientTrace['end'], Tone> = {
   delivered: 'good',
@@ -26,7 +34,7 @@ const ATTEMPT_TONES: Record<CopyTrace['attempts'][number]['outcome'], Tone> = {
   resumed: 'calm',
 };
 
-function EndMark({ trace }: { trace: RecipientTrace }) {
+function OutcomeBadge({ trace }: { trace: RecipientTrace }) {
   const { t } = useTranslation();
   const isGone =
     trace.acts.some(({ act }) => act === 'dropped') ||
@@ -44,7 +52,7 @@ interface RecipientCardProps {
 export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
   const { t } = useTranslation();
   return (
-    <Card title={trace.recipient} aside={<EndMark trace={trace} />}>
+    <Card title={trace.recipient} aside={<OutcomeBadge trace={trace} />}>
       {answer && <Summary answer={answer} recipient={trace.recipient} />}
       <div>
         <RowTitle>{t('mail.why')}</RowTitle>
@@ -57,7 +65,7 @@ export function RecipientCard({ spoolId, trace, answer }: RecipientCardProps) {
       {trace.copies.map((copy) => (
         <CopyDetails key={copy.queueId} copy={copy} recipient={trace.recipient} />
       ))}
-      {trace.mailbox && <InMailbox spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
+      {trace.mailbox && <WebmailStatus spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
     </Card>
   );
 }

@@ -37,7 +37,7 @@ function TimelineItem({ moment }: { moment: Moment }) {
   const words = t(`moment.${what}`);
   const done =
     by === '' ? words : t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: words, name, reason });
-  const said = [host, t(`failure.${answer}`, answer)].filter((text) => text !== '').join(' · ');
+  const detail = [host, t(`failure.${answer}`, answer)].filter((text) => text !== '').join(' · ');
   return (
     <li>
       <StatusBadge tone={TONES[what] ?? 'calm'}>{done}</StatusBadge>
@@ -46,7 +46,7 @@ function TimelineItem({ moment }: { moment: Moment }) {
         {afterMs > 0 && ` · ${t('timeline.after', { time: formatDuration(afterMs * 1000) })}`}
       </Caption>
       {what !== 'received' && <LongText>{recipients.join(', ')}</LongText>}
-      {said !== '' && <MonoText>{said}</MonoText>}
+      {detail !== '' && <MonoText>{detail}</MonoText>}
     </li>
   );
 }

@@ -10,13 +10,13 @@ import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
 import { StatusBadge } from '../../components/text.tsx';
 
-interface InMailboxProps {
+interface WebmailStatusProps {
   readonly spoolId: string;
   readonly recipient: string;
   readonly marks: NonNullable<RecipientTrace['mailbox']>;
 }
 
-export function InMailbox({ spoolId, recipient, marks }: InMailboxProps) {
+export function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps) {
   const { t } = useTranslation();
   const can = useCan();
   const [confirming, setConfirming] = useState(false);

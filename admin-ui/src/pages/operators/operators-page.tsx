@@ -58,7 +58,7 @@ export function OperatorsPage() {
                   filter: true,
                 },
               ]}
-              line={(operator) => (
+              renderRow={(operator) => (
                 <OperatorItem
                   key={operator.id}
                   operator={operator}

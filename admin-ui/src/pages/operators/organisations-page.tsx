@@ -36,7 +36,7 @@ export function OrganisationsPage() {
     can(`organisations.${does}`) && (
       <RowButton onClick={() => setStep({ does, name })}>{t(`organisations.${does}.action`)}</RowButton>
     );
-  const line = (row: Organisation) => (
+  const renderRow = (row: Organisation) => (
     <Stack
       key={row.name}
       className="sg-row sg-long"
@@ -85,7 +85,7 @@ export function OrganisationsPage() {
                 { label: t('rules.title'), value: rulesText, filter: true },
                 { label: t('operators.title'), value: (row) => row.operators.join(', ') },
               ]}
-              line={line}
+              renderRow={renderRow}
             />
           </Surface>
         )}

@@ -27,7 +27,7 @@ export function RolesPage() {
   const [removing, setRemoving] = useState<string | null>(null);
   const permitted = (role: CustomRole): string =>
     role.permissions.map((name) => permissionText(name, t)).join('; ');
-  const line = (role: CustomRole) => (
+  const renderRow = (role: CustomRole) => (
     <Group key={role.name} className="sg-row" justify="space-between" gap="sm">
       <Stack gap={2} flex="1 1 240px">
         <RowTitle>{role.name}</RowTitle>
@@ -58,7 +58,7 @@ export function RolesPage() {
                 { label: t('roles.permissions'), value: permitted },
                 { label: t('operators.title'), value: (role) => role.operators.join(', ') },
               ]}
-              line={line}
+              renderRow={renderRow}
               empty={
                 <EmptyState icon={<IconUserShield />} title={t('roles.none.title')}>
                   {t('roles.none.text')}

@@ -83,7 +83,7 @@ function Plots({ flow: { rows, stepMs, silent } }: { flow: Flow }) {
     outgoing: protections('outgoing'),
     incoming: protections('incoming'),
     queue: [of('minutes', 'warn', minutes)],
-    door: counted({ refused: 'grey' }),
+    door: counted({ refused: 'grey' }), // legacy name
   };
   return (
     <Stack>

@@ -63,9 +63,9 @@ function Drawing({
   text,
 }: PlotProps & Pick<ColumnsProps, 'id' | 'most'>) {
   const { t } = useTranslation();
-  const [wanted, setChosen] = useState<number | null>(null);
+  const [requested, setChosen] = useState<number | null>(null);
   const last = steps.length - 1;
-  const chosen = wanted === null ? null : Math.min(wanted, last);
+  const chosen = requested === null ? null : Math.min(requested, last);
   const shown = ({ values }: Series): string => {
     const ofAll = whole === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
     const value = chosen === null ? ofAll : (values[chosen] ?? null);

@@ -11,8 +11,8 @@ import { TextLink } from '../../components/links.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, StatusBadge } from '../../components/text.tsx';
 import { ExpiringItem } from '../certificates/expiring/expiring-row.tsx';
-import { CONDITION_TONES, goneOf } from '../cluster/condition-notice.tsx';
-import { Presence } from '../cluster/member-row.tsx';
+import { CONDITION_TONES, offlineNames } from '../cluster/condition-notice.tsx';
+import { PresenceBadge } from '../cluster/member-row.tsx';
 import { MessageItem } from '../messages/message-row.tsx';
 
 /** The members of the cluster in short, with the way to their page. */
@@ -28,7 +28,7 @@ export function ClusterCard({ cluster: { condition, members } }: { cluster: Clus
     <Card title={t('cluster.title')} aside={more}>
       <Text size="sm" component="div" className="sg-letter">
         <StatusBadge tone={CONDITION_TONES[condition]}>
-          {t(`clusterCondition.${condition}.title`, { names: goneOf(members).join(', ') })}
+          {t(`clusterCondition.${condition}.title`, { names: offlineNames(members).join(', ') })}
         </StatusBadge>
       </Text>
       {members.map((member) => (
@@ -40,7 +40,7 @@ export function ClusterCard({ cluster: { condition, members } }: { cluster: Clus
               {t(`clusterRole.${member.role}.name`)}
             </Text>
           </BodyText>
-          <Presence member={member} />
+          <PresenceBadge member={member} />
         </Group>
       ))}
     </Card>

@@ -37,7 +37,7 @@ export function PairsTab() {
           { label: t('list.state'), value: (row) => t(`pdf.state.${row.state}`), order: 'state' },
           { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
         ]}
-        line={(row) => (
+        renderRow={(row) => (
           <PairItem
             key={`${row.sender} ${row.recipient}`}
             row={row}
@@ -161,9 +161,9 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
     enabled: row !== null,
   });
   const history = query.data?.history ?? [];
-  const wanted = number === '' ? String(history[0]?.number ?? '') : number;
+  const requested = number === '' ? String(history[0]?.number ?? '') : number;
   const show = async (reason: string): Promise<void> => {
-    const shown = await api.pdf.show.mutate({ sender, recipient, number: Number(wanted), reason });
+    const shown = await api.pdf.show.mutate({ sender, recipient, number: Number(requested), reason });
     setPassword(shown.password);
   };
   const close = (): void => {
@@ -177,7 +177,7 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
         opened={row !== null && password === null}
         title={t('pdf.action.show')}
         explanation={t('pdf.explain.show', { recipient })}
-        blocked={wanted === ''}
+        blocked={requested === ''}
         onClose={() => {
           // A confirmed dialog closes, too: then the password is shown.
           setPassword((shown) => {
@@ -189,7 +189,7 @@ function ShowDialog({ row, onClose }: { row: PdfPairRow | null; onClose(): void 
       >
         <NativeSelect
           label={t('pdf.which')}
-          value={wanted}
+          value={requested}
           onChange={(event) => setNumber(event.currentTarget.value)}
           data={history.map((p, i) => ({
             value: String(p.number),

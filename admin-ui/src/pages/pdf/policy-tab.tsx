@@ -20,10 +20,10 @@ export function PolicyTab() {
   const query = useQuery({ queryKey: KEY, queryFn: () => api.pdf.policy.query() });
   return (
     <QueryResult query={query}>
-      {({ policy: inForce, messengerKey }) => (
+      {({ policy: current, messengerKey }) => (
         <PolicyForm
-          key={JSON.stringify(inForce)}
-          policy={inForce}
+          key={JSON.stringify(current)}
+          policy={current}
           readOnly={!can('pdf.setPolicy')}
           action={t('pdf.policy.save')}
           explanation={t('pdf.policy.saveText')}

@@ -167,10 +167,10 @@ function TemplatePreview({ domain, template, language }: TemplatePreviewProps) {
   const { t } = useTranslation();
   const id = useId();
   const [sheet, setSheet] = useState<Sheet>('cover');
-  const [settled] = useDebouncedValue(template, DEBOUNCE_MS);
+  const [debounced] = useDebouncedValue(template, DEBOUNCE_MS);
   const query = useQuery({
-    queryKey: ['pdf', 'preview', domain, language, sheet, settled],
-    queryFn: () => api.pdf.preview.mutate({ domain, language, sheet, template: settled }),
+    queryKey: ['pdf', 'preview', domain, language, sheet, debounced],
+    queryFn: () => api.pdf.preview.mutate({ domain, language, sheet, template: debounced }),
     placeholderData: keepPreviousData,
     gcTime: 0, // Each keystroke makes another one.
   });

@@ -6,10 +6,10 @@ import type { DryRunDecision } from '../../api/types.ts';
 import { BodyText, RowTitle } from '../../components/text.tsx';
 import { resultText } from '../../locale/reasons.ts';
 
-type Tried = DryRunDecision['copies'][number];
+type Copy = DryRunDecision['copies'][number];
 
 /** `isOnly`: its recipient and what becomes of it have been said. */
-export function DryRunCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
+export function DryRunCopy({ copy, isOnly }: { copy: Copy; isOnly: boolean }) {
   const { t } = useTranslation();
   const { deliverTo, encryptsWith, signsWith, header } = copy;
   return (
@@ -33,5 +33,5 @@ export function DryRunCopy({ copy, isOnly }: { copy: Tried; isOnly: boolean }) {
 
 const ID_DIGITS = 16;
 
-const describeKey = ({ name, issuer, fingerprint }: NonNullable<Tried['signsWith']>): string =>
+const describeKey = ({ name, issuer, fingerprint }: NonNullable<Copy['signsWith']>): string =>
   [name, issuer, fingerprint.slice(0, ID_DIGITS)].filter((part) => part !== '').join(' · ');

@@ -48,35 +48,35 @@ export const EMPTY_MESSAGE: TestMessage = {
 };
 
 export async function explain(
-  sketch: TestMessage,
+  message: TestMessage,
   /** Which book, and whose. */
   chosen: { readonly book: 'published' | 'draft'; readonly organisation?: string },
 ): Promise<readonly DryRunDecision[]> {
-  const { file, zone, tls, receivedAt, subject, encrypted, signed, calendar } = sketch;
+  const { file, zone, tls, receivedAt, subject, encrypted, signed, calendar } = message;
   const at = receivedAt === '' ? {} : { receivedAtMs: new Date(receivedAt).getTime() };
-  const way = { zone, listener: zone, tls, ...at };
+  const connection = { zone, listener: zone, tls, ...at };
   const envelope = {
-    sender: sketch.sender.trim(),
-    recipients: splitList(sketch.recipients),
+    sender: message.sender.trim(),
+    recipients: splitList(message.recipients),
   };
   if (file !== null) {
     if (file.size > FILE_BYTES_MAX) throw new TextError('dryRun.tooBig');
     if (!(await beginsWithField(file))) throw new TextError('dryRun.noMail');
     const base64 = await fileAsBase64(file);
-    return api.policy.explainFile.mutate({ ...chosen, file: { ...way, ...envelope, base64 } });
+    return api.policy.explainFile.mutate({ ...chosen, file: { ...connection, ...envelope, base64 } });
   }
-  const attachment = sketch.attachment.trim();
+  const attachment = message.attachment.trim();
   const headers = [
-    { name: 'Importance', value: sketch.priority },
-    { name: 'Sensitivity', value: sketch.sensitivity },
+    { name: 'Importance', value: message.priority },
+    { name: 'Sensitivity', value: message.sensitivity },
   ];
   return api.policy.explain.mutate({
     ...chosen,
     mail: {
-      ...way,
+      ...connection,
       ...envelope,
       subject,
-      sizeBytes: sketch.sizeKb * KILOBYTE,
+      sizeBytes: message.sizeKb * KILOBYTE,
       encrypted,
       signed,
       calendar,

@@ -33,9 +33,9 @@ const RULE_SETS = ['published', 'draft'] as const;
 export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const { t } = useTranslation();
   const [book, setBook] = useState<(typeof RULE_SETS)[number]>(hasDraft ? 'draft' : 'published');
-  const whose = usePolicyScope();
+  const scope = usePolicyScope();
   const form = useForm(EMPTY_MESSAGE);
-  const answer = useAction(() => explain(form.values, { ...whose, book }));
+  const answer = useAction(() => explain(form.values, { ...scope, book }));
   return (
     <Stack gap="md">
       <Surface title={t('dryRun.title')}>

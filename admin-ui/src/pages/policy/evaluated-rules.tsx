@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next';
 import type { EvaluatedCondition, EvaluatedRule } from '../../api/types.ts';
 import { Hint, StatusBadge } from '../../components/text.tsx';
 import { type ConditionKinds, conditionKindsQuery } from './editor/condition-kinds.ts';
-import { conditionWords } from './editor/describe-rule.ts';
+import { describeCondition } from './editor/describe-rule.ts';
 
 export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
   const { t } = useTranslation();
@@ -31,20 +31,20 @@ export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
   );
 }
 
-function ConditionLine({ asked, kinds }: { asked: EvaluatedCondition; kinds: ConditionKinds }) {
+function ConditionLine({ asked: evaluated, kinds }: { asked: EvaluatedCondition; kinds: ConditionKinds }) {
   const { t } = useTranslation();
-  const tone = asked.holds ? 'good' : 'none';
-  const answer = t(asked.holds ? 'dryRun.holds' : 'dryRun.holdsNot');
-  if ('condition' in asked) {
-    const { condition, saw } = asked;
+  const tone = evaluated.holds ? 'good' : 'none';
+  const answer = t(evaluated.holds ? 'dryRun.holds' : 'dryRun.holdsNot');
+  if ('condition' in evaluated) {
+    const { condition, saw } = evaluated;
     return (
       <List.Item>
         <StatusBadge tone={tone}>
-          {conditionWords(condition, kinds, t)}: {answer}
+          {describeCondition(condition, kinds, t)}: {answer}
         </StatusBadge>
         {!('always' in condition) && (
           <Hint className="sg-saw">
-            {saw === '' ? t('dryRun.sawNothing') : t('dryRun.saw', { value: sawWords(saw, t) })}
+            {saw === '' ? t('dryRun.sawNothing') : t('dryRun.saw', { value: describeValue(saw, t) })}
           </Hint>
         )}
       </List.Item>
@@ -53,10 +53,10 @@ function ConditionLine({ asked, kinds }: { asked: EvaluatedCondition; kinds: Con
   return (
     <List.Item>
       <StatusBadge tone={tone}>
-        {t(`dryRun.group.${asked.group}`)}: {answer}
+        {t(`dryRun.group.${evaluated.group}`)}: {answer}
       </StatusBadge>
       <List size="sm" spacing={2} listStyleType="none" withPadding>
-        {asked.members.map((member, i) => (
+        {evaluated.members.map((member, i) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: the members of a group never change their places.
           <ConditionLine key={i} asked={member} kinds={kinds} />
         ))}
@@ -68,4 +68,5 @@ function ConditionLine({ asked, kinds }: { asked: EvaluatedCondition; kinds: Con
 const WORDS = ['yes', 'no', 'outgoing', 'incoming', 'internal', 'none'];
 
 /** All else is a text of the mail, and stays as it is. */
-const sawWords = (saw: string, t: TFunction): string => (WORDS.includes(saw) ? t(`dryRun.seen.${saw}`) : saw);
+const describeValue = (saw: string, t: TFunction): string =>
+  WORDS.includes(saw) ? t(`dryRun.seen.${saw}`) : saw;

@@ -120,10 +120,10 @@ interface NoticePreviewProps {
 function NoticePreview({ domain, template, language, kind }: NoticePreviewProps) {
   const { t } = useTranslation();
   const id = useId();
-  const [settled] = useDebouncedValue(template, DEBOUNCE_MS);
+  const [debounced] = useDebouncedValue(template, DEBOUNCE_MS);
   const query = useQuery({
-    queryKey: ['notices', 'preview', domain, language, kind, settled],
-    queryFn: () => api.notices.preview.mutate({ domain, language, kind, template: settled }),
+    queryKey: ['notices', 'preview', domain, language, kind, debounced],
+    queryFn: () => api.notices.preview.mutate({ domain, language, kind, template: debounced }),
     placeholderData: keepPreviousData,
     gcTime: 0, // Each keystroke makes another one.
   });

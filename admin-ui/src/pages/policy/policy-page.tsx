@@ -29,10 +29,10 @@ import './policy.css';
 export function PolicyPage() {
   const { t } = useTranslation();
   const [organisation, setOrganisation] = useState('');
-  const whose = organisation === '' ? undefined : organisation;
+  const scope = organisation === '' ? undefined : organisation;
   const query = useQuery({
     queryKey: ['policy', organisation],
-    queryFn: () => api.policy.state.query(whose === undefined ? undefined : { organisation: whose }),
+    queryFn: () => api.policy.state.query(scope === undefined ? undefined : { organisation: scope }),
   });
   const kinds = useQuery(conditionKindsQuery);
   return (
@@ -44,7 +44,7 @@ export function PolicyPage() {
         value={organisation}
         onChange={setOrganisation}
       />
-      <PolicyScope value={whose}>
+      <PolicyScope value={scope}>
         <QueryResult query={kinds}>
           {() => (
             <QueryResult query={query}>
@@ -130,7 +130,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
 
 function Published({ state: { published, isCommon } }: { state: PolicyState }) {
   const { t } = useTranslation();
-  const whose = usePolicyScope();
+  const scope = usePolicyScope();
   if (published === null || published.book.rules.length === 0) {
     return (
       <EmptyState icon={<IconListDetails />} title={t('rules.none.title')}>
@@ -153,7 +153,7 @@ function Published({ state: { published, isCommon } }: { state: PolicyState }) {
       <RuleSetNotes ruleSet={published} />
       <RuleCards
         rules={published.book.rules}
-        asideOf={({ name }) => <HistoryLink of="rule" id={name} {...(!isCommon && whose)} />}
+        asideOf={({ name }) => <HistoryLink of="rule" id={name} {...(!isCommon && scope)} />}
       />
     </Stack>
   );

@@ -24,11 +24,11 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
   const [action, setAction] = useState<ActionName | null>(null);
   const form = useForm({ from: '' });
   const { from } = form.values;
-  const whose = usePolicyScope();
+  const scope = usePolicyScope();
   if (draft === null) return null;
   const { schedule } = draft;
   const perform = async (reason: string): Promise<void> => {
-    const request = { ...whose, version, reason };
+    const request = { ...scope, version, reason };
     if (action === 'publish') await api.policy.publish.mutate(request);
     else if (action === 'discard') await api.policy.discardDraft.mutate(request);
     else
@@ -93,11 +93,11 @@ export function DraftNotice({ state: { draft, version } }: { state: PolicyState 
 export function UndoButton({ state: { canUndo, version, published } }: { state: PolicyState }) {
   const { t } = useTranslation();
   const can = useCan();
-  const whose = usePolicyScope();
+  const scope = usePolicyScope();
   const [opened, setOpened] = useState(false);
   const before = useQuery({
-    queryKey: ['policy', 'before', whose, version],
-    queryFn: () => api.policy.before.query(whose),
+    queryKey: ['policy', 'before', scope, version],
+    queryFn: () => api.policy.before.query(scope),
     enabled: opened,
   });
   if (!canUndo || !can('policy.undo')) return null;
@@ -110,7 +110,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
         explanation={t('rules.undoText')}
         blocked={!before.data}
         onClose={() => setOpened(false)}
-        onConfirm={(reason) => api.policy.undo.mutate({ ...whose, version, reason })}
+        onConfirm={(reason) => api.policy.undo.mutate({ ...scope, version, reason })}
         success={t('rules.undoDone')}
         invalidates={[['policy']]}
       >

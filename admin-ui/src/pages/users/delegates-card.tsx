@@ -39,7 +39,7 @@ export function DelegatesCard() {
                 { label: t('list.since'), value: (row) => row.fromMs, isTime: true },
                 { label: t('list.until'), value: (row) => row.untilMs, isTime: true },
               ]}
-              line={(row) => (
+              renderRow={(row) => (
                 <DelegateItem
                   key={row.address}
                   row={row}

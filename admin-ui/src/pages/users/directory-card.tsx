@@ -36,7 +36,7 @@ export function DirectoryCard() {
               name={t('directory.title')}
               rows={lists}
               columns={[{ label: t('list.name'), value: (row) => row.name }]}
-              line={(list) => (
+              renderRow={(list) => (
                 <ImportedListItem
                   key={list.name}
                   list={list}

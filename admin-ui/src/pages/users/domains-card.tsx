@@ -39,7 +39,7 @@ export function DomainsCard() {
               name={t('domains.title')}
               rows={domains}
               columns={[{ label: t('list.domain'), value: (row) => row.domain }]}
-              line={(row) => (
+              renderRow={(row) => (
                 <DomainItem
                   key={row.domain}
                   row={row}

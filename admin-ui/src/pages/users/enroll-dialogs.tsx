@@ -60,8 +60,8 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
     if (file) enroll.mutate(file);
   });
   const refused = enroll.data?.filter(({ outcome }) => outcome === 'refused') ?? [];
-  const count = (wanted: string): number =>
-    enroll.data?.filter(({ outcome }) => outcome === wanted).length ?? 0;
+  const count = (requested: string): number =>
+    enroll.data?.filter(({ outcome }) => outcome === requested).length ?? 0;
   return (
     <Dialog opened={opened} onClose={close} title={t('people.fromList')}>
       <StackForm onSubmit={submit}>
@@ -94,7 +94,7 @@ export function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose
                 { label: t('list.address'), value: (row) => row.address },
                 { label: t('list.details'), value: (row) => row.note },
               ]}
-              line={(row) => (
+              renderRow={(row) => (
                 <BodyText key={refused.indexOf(row)} className="sg-row sg-long">
                   {row.address}: {row.note}
                 </BodyText>

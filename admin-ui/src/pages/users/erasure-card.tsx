@@ -21,7 +21,7 @@ import { type Form, useForm } from '../../components/use-form.ts';
 
 type ErasureRow = Awaited<ReturnType<typeof api.erasure.list.query>>[number];
 
-const UNDER_WAY_MS = 2000;
+const ACTIVE_POLL_MS = 2000;
 
 export function ErasureCard() {
   const can = useCan();
@@ -67,7 +67,7 @@ function Erasures() {
     queryKey: ['erasures'],
     queryFn: () => api.erasure.list.query(),
     refetchInterval: ({ state }) =>
-      state.data?.some(({ position }) => position === null) ? UNDER_WAY_MS : false,
+      state.data?.some(({ position }) => position === null) ? ACTIVE_POLL_MS : false,
   });
   if (rows.length === 0) return <ErrorNotice error={error} />;
   return (
@@ -81,7 +81,7 @@ function Erasures() {
           { label: t('erasure.who'), value: (row) => row.actor, filter: true },
           { label: t('erasure.why'), value: (row) => row.reason },
         ]}
-        line={(row) => <ErasureItem key={`${row.address} ${row.position}`} row={row} />}
+        renderRow={(row) => <ErasureItem key={`${row.address} ${row.position}`} row={row} />}
       />
     </Surface>
   );

@@ -14,7 +14,7 @@ import { QueryResult } from '../../components/query-result.tsx';
 import { Hint, StatusBadge } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { conditionKindsQuery } from '../policy/editor/condition-kinds.ts';
-import { conditionWords } from '../policy/editor/describe-rule.ts';
+import { describeCondition } from '../policy/editor/describe-rule.ts';
 
 export function UserCard() {
   const { t } = useTranslation();
@@ -113,7 +113,7 @@ function Rules({ rules }: Pick<UserView, 'rules'>) {
       {rules.map(({ rule, condition, answer }) => (
         <List.Item key={`${rule} ${JSON.stringify(condition)}`}>
           <StatusBadge tone={TONES[answer]} wraps>
-            {rule}: {conditionWords(condition, kinds, t)}: {t(`person.answer.${answer}`)}
+            {rule}: {describeCondition(condition, kinds, t)}: {t(`person.answer.${answer}`)}
           </StatusBadge>
         </List.Item>
       ))}

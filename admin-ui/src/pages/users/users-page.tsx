@@ -27,7 +27,7 @@ export function UsersPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [enrolling, setEnrolling] = useState(false);
-  const [listing, setListing] = useState(false);
+  const [importingList, setImportingList] = useState(false);
   return (
     <>
       <PageHeader
@@ -36,7 +36,7 @@ export function UsersPage() {
         actions={
           can('people.enroll') && (
             <>
-              <SecondaryButton onClick={() => setListing(true)}>{t('people.fromList')}</SecondaryButton>
+              <SecondaryButton onClick={() => setImportingList(true)}>{t('people.fromList')}</SecondaryButton>
               <Button leftSection={<IconUserPlus size={16} aria-hidden />} onClick={() => setEnrolling(true)}>
                 {t('people.enroll')}
               </Button>
@@ -51,7 +51,7 @@ export function UsersPage() {
       {can('directory.lists') && <DirectoryCard />}
       {can('directory.person') && <UserCard />}
       {can('erasure.list') && <ErasureCard />}
-      <EnrollListDialog opened={listing} onClose={() => setListing(false)} />
+      <EnrollListDialog opened={importingList} onClose={() => setImportingList(false)} />
       <EnrollDialog opened={enrolling} onClose={() => setEnrolling(false)} />
     </>
   );
@@ -60,7 +60,7 @@ export function UsersPage() {
 function UserList() {
   const { t } = useTranslation();
   const can = useCan();
-  const [leaving, setLeaving] = useState<string | null>(null);
+  const [removing, setRemoving] = useState<string | null>(null);
   const [keysFor, setKeysFor] = useState<string | null>(null);
   return (
     <>
@@ -76,12 +76,12 @@ function UserList() {
           { label: t('technology.openpgp'), value: (row) => row.openpgp },
           { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
         ]}
-        line={(row) => (
+        renderRow={(row) => (
           <UserItem
             key={row.address}
             row={row}
             onKeys={can('certificates.createKeys') ? () => setKeysFor(row.address) : null}
-            onWithdraw={can('people.withdraw') ? () => setLeaving(row.address) : null}
+            onWithdraw={can('people.withdraw') ? () => setRemoving(row.address) : null}
           />
         )}
         empty={
@@ -92,14 +92,14 @@ function UserList() {
       />
       {keysFor && <CreateKeysDialog address={keysFor} onClose={() => setKeysFor(null)} />}
       <ReasonDialog
-        opened={leaving !== null}
+        opened={removing !== null}
         title={t('people.withdrawTitle')}
-        explanation={t('people.withdrawText', { address: leaving ?? '' })}
+        explanation={t('people.withdrawText', { address: removing ?? '' })}
         action={t('people.withdraw')}
         dangerous
-        onClose={() => setLeaving(null)}
-        onConfirm={(reason) => api.people.withdraw.mutate({ address: leaving ?? '', reason })}
-        success={t('people.withdrawn', { address: leaving })}
+        onClose={() => setRemoving(null)}
+        onConfirm={(reason) => api.people.withdraw.mutate({ address: removing ?? '', reason })}
+        success={t('people.withdrawn', { address: removing })}
         invalidates={[['people']]}
       />
     </>

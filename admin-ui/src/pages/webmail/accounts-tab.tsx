@@ -34,7 +34,7 @@ export function AccountsTab() {
   const addressFor = (action: AccountAction): string | null =>
     chosen?.action === action ? chosen.row.address : null;
   const close = (): void => setChosen(null);
-  const wanted = STATES.find((one) => one === state) ?? null;
+  const requested = STATES.find((one) => one === state) ?? null;
   return (
     <>
       <WebmailFigures />
@@ -52,12 +52,12 @@ export function AccountsTab() {
         title={t('webmail.accounts')}
         placeholder={t('webmail.placeholder')}
         queryKey={[...WEBMAIL_KEY, 'accounts', state]}
-        fetchPage={(request) => api.webmail.accounts.query({ ...request, state: wanted })}
+        fetchPage={(request) => api.webmail.accounts.query({ ...request, state: requested })}
         columns={[
           { label: t('list.address'), value: (row) => row.address, order: 'address' },
           { label: t('list.state'), value: (row) => t(`webmail.state.${row.state}`), order: 'state' },
         ]}
-        line={(row) => (
+        renderRow={(row) => (
           <AccountItem key={row.address} row={row} onAction={(action) => setChosen({ row, action })} />
         )}
         empty={
@@ -79,7 +79,7 @@ type AccountAction = 'reset' | 'secondStep' | 'reopen' | 'close' | 'history';
 
 const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
   invited: 'calm',
-  told: 'calm',
+  told: 'calm', // legacy name
   chosen: 'good',
   closed: 'none',
 };
@@ -160,7 +160,10 @@ function WebmailFigures() {
       {({ byState, items, itemsBytes, letters, readWithinDay, answered }) => (
         <SimpleGrid cols={{ base: 2, lg: 3 }} spacing={{ base: 'sm', sm: 'lg' }}>
           <Figure name={t('webmail.figure.inUse')} value={byState.chosen} />
-          <Figure name={t('webmail.figure.waiting')} value={byState.told + byState.invited} />
+          <Figure
+            name={t('webmail.figure.waiting')}
+            value={byState.told + byState.invited /* legacy name */}
+          />
           <Figure name={t('webmail.figure.items')} value={items ?? '–'} />
           <Figure
             name={t('webmail.figure.bytes')}

@@ -18,10 +18,10 @@ export function PolicyTab() {
   const query = useWebmailPolicy();
   return (
     <QueryResult query={query}>
-      {(inForce) => (
+      {(current) => (
         <PolicyForm
-          key={JSON.stringify(inForce)}
-          policy={inForce}
+          key={JSON.stringify(current)}
+          policy={current}
           readOnly={!can('webmail.setPolicy')}
           action={t('webmail.policy.save')}
           explanation={t('webmail.policy.saveText')}

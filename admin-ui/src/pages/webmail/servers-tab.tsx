@@ -23,7 +23,7 @@ export function ServersTab() {
   const can = useCan();
   const query = useWebmailServers();
   const [adding, setAdding] = useState(false);
-  const [leaving, setLeaving] = useState<WebmailServerRow | null>(null);
+  const [removing, setRemoving] = useState<WebmailServerRow | null>(null);
   const add = can('webmail.addServer') && (
     <AddButton onClick={() => setAdding(true)}>{t('webmail.server.add')}</AddButton>
   );
@@ -51,7 +51,7 @@ export function ServersTab() {
                     size="xs"
                     leftSection={<IconTrash size={14} aria-hidden />}
                     aria-label={t('webmail.server.removeNamed', { name: server.name })}
-                    onClick={() => setLeaving(server)}
+                    onClick={() => setRemoving(server)}
                   >
                     {t('webmail.server.remove')}
                   </SecondaryButton>
@@ -66,16 +66,16 @@ export function ServersTab() {
           </Surface>
           {adding && <ServerDialog isFirst={servers.length === 0} onClose={() => setAdding(false)} />}
           <ReasonDialog
-            opened={leaving !== null}
+            opened={removing !== null}
             title={t('webmail.server.remove')}
             explanation={t(servers.length === 1 ? 'webmail.server.removeLast' : 'webmail.server.removeText', {
-              name: leaving?.name,
+              name: removing?.name,
             })}
             dangerous
-            {...(servers.length === 1 && leaving && { word: leaving.name })}
-            onClose={() => setLeaving(null)}
-            onConfirm={(reason) => api.webmail.removeServer.mutate({ name: leaving?.name ?? '', reason })}
-            success={t('webmail.server.removed', { name: leaving?.name })}
+            {...(servers.length === 1 && removing && { word: removing.name })}
+            onClose={() => setRemoving(null)}
+            onConfirm={(reason) => api.webmail.removeServer.mutate({ name: removing?.name ?? '', reason })}
+            success={t('webmail.server.removed', { name: removing?.name })}
             invalidates={[WEBMAIL_KEY]}
           />
         </>

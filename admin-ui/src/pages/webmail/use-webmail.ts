@@ -4,7 +4,7 @@ import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
 
 export const WEBMAIL_KEY = ['webmail'];
-const HEALTH_MS = 5_000;
+const HEALTH_POLL_MS = 5_000;
 
 /** Never asked by who may not know them. */
 export const useWebmailServers = () =>
@@ -12,7 +12,7 @@ export const useWebmailServers = () =>
     enabled: useCan()('webmail.servers'),
     queryKey: [...WEBMAIL_KEY, 'servers'],
     queryFn: () => api.webmail.servers.query(),
-    refetchInterval: HEALTH_MS,
+    refetchInterval: HEALTH_POLL_MS,
   });
 
 export const useWebmailPolicy = () =>

@@ -55,7 +55,7 @@ export function AuthoritiesPage() {
                   { label: t('list.issuer'), value: (row) => row.issuer, filter: true },
                   { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
                 ]}
-                line={(row) => <AuthorityItem key={row.authorityId} row={row} />}
+                renderRow={(row) => <AuthorityItem key={row.authorityId} row={row} />}
               />
             </Surface>
             <UndecidedCard />

@@ -33,9 +33,9 @@ export function HsmKeysCard() {
 function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [wanted, setWanted] = useState<HsmKeys['residence'] | null>(null);
+  const [requested, setRequested] = useState<HsmKeys['residence'] | null>(null);
   const [saving, setSaving] = useState(false);
-  const shown = wanted ?? residence;
+  const shown = requested ?? residence;
   const isChanged = KINDS.some((kind) => shown[kind] !== residence[kind]);
   const alone = keys.filter(({ tokens, usage }) => tokens === 1 && /encrypt|both/.test(usage));
   const unreached = keys.filter(
@@ -45,7 +45,7 @@ function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
   const save = async (reason: string): Promise<void> => {
     await api.residentKeys.choose.mutate({ ...shown, reason });
     toast(t('residentKeys.done'));
-    setWanted(null);
+    setRequested(null);
   };
   return (
     <Stack gap="sm">
@@ -57,7 +57,7 @@ function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
           description={t(`residentKeys.${kind}Hint`)}
           checked={shown[kind]}
           disabled={!can('residentKeys.choose')}
-          onChange={({ currentTarget: { checked } }) => setWanted({ ...shown, [kind]: checked })}
+          onChange={({ currentTarget: { checked } }) => setRequested({ ...shown, [kind]: checked })}
         />
       ))}
       <Hint>{t('residentKeys.there', { count: keys.length })}</Hint>
@@ -68,7 +68,7 @@ function Choice({ found: { residence, keys } }: { found: HsmKeys }) {
       {isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('residentKeys.save')}</Button>
-          <SecondaryButton onClick={() => setWanted(null)}>{t('cancel')}</SecondaryButton>
+          <SecondaryButton onClick={() => setRequested(null)}>{t('cancel')}</SecondaryButton>
         </Group>
       )}
       <ReasonDialog

@@ -41,7 +41,7 @@ export function IssuersCard() {
               value: ({ issued, waiting }) => t('issuers.counts', { issued, waiting }),
             },
           ]}
-          line={(row) => (
+          renderRow={(row) => (
             <IssuerItem key={row.domain} row={row}>
               {canEdit && (
                 <>

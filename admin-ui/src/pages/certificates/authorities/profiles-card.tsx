@@ -52,7 +52,7 @@ export function ProfilesCard() {
             { label: t('list.domain'), value: (row) => nameOf(row.domain) },
             { label: t('list.details'), value: (row) => factsOf(row, t).join(', ') },
           ]}
-          line={(row) => (
+          renderRow={(row) => (
             <Group key={row.domain} justify="space-between" wrap="nowrap">
               <div>
                 <RowTitle>{nameOf(row.domain)}</RowTitle>

@@ -15,18 +15,18 @@ import { BodyText, RowTitle } from '../../../components/text.tsx';
 import { useApprovalRedirect } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
-const FOLLOWED_MS = 2_000;
+const ACTIVE_POLL_MS = 2_000;
 type Step = 'pause' | 'resume' | 'cancel';
 
 export function ReissueCard({ authorities }: { authorities: readonly AuthorityRow[] }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [isBeginning, setIsBeginning] = useState(false);
+  const [starting, setStarting] = useState(false);
   const [step, setStep] = useState<Step | null>(null);
   const query = useQuery({
     queryKey: ['reissue'],
     queryFn: () => api.issuance.reissue.query(),
-    refetchInterval: ({ state: { data } }) => (data?.state === 'running' ? FOLLOWED_MS : false),
+    refetchInterval: ({ state: { data } }) => (data?.state === 'running' ? ACTIVE_POLL_MS : false),
   });
   const progress = query.data ?? null;
   const isOpen = progress !== null && progress.state !== 'ended';
@@ -51,11 +51,11 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
               </Button>
             </>
           ) : (
-            <SecondaryButton onClick={() => setIsBeginning(true)}>{t('reissue.begin')}</SecondaryButton>
+            <SecondaryButton onClick={() => setStarting(true)}>{t('reissue.begin')}</SecondaryButton>
           )}
         </Group>
       )}
-      {isBeginning && <ReissueDialog authorities={authorities} onClose={() => setIsBeginning(false)} />}
+      {starting && <ReissueDialog authorities={authorities} onClose={() => setStarting(false)} />}
       <ReasonDialog
         opened={step !== null}
         title={t(`reissue.${step ?? 'pause'}`)}

@@ -15,14 +15,14 @@ import { RowList } from '../../../components/lists.tsx';
 import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { formatFingerprint, formatValidity, shortName } from '../certificate-text.ts';
 
-interface Deciding {
+interface PendingDecision {
   readonly row: UndecidedAuthority;
   readonly trust: 'trusted' | 'distrusted';
 }
 
 export function UndecidedCard() {
   const { t } = useTranslation();
-  const [deciding, setDeciding] = useState<Deciding | null>(null);
+  const [deciding, setDeciding] = useState<PendingDecision | null>(null);
   const query = useQuery({
     queryKey: ['authorities', 'undecided'],
     queryFn: () => api.authorities.undecided.query(),
@@ -46,7 +46,7 @@ export function UndecidedCard() {
           { label: t('list.name'), value: (row) => row.name },
           { label: t('list.id'), value: (row) => row.id },
         ]}
-        line={(row) => <Line key={row.id} row={row} onDecide={setDeciding} />}
+        renderRow={(row) => <Line key={row.id} row={row} onDecide={setDeciding} />}
       />
       <ReasonDialog
         opened={deciding !== null}
@@ -64,7 +64,7 @@ export function UndecidedCard() {
   );
 }
 
-function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: Deciding): void }) {
+function Line({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: PendingDecision): void }) {
   const { t } = useTranslation();
   const can = useCan();
   return (

@@ -32,9 +32,9 @@ export function BulkImportPage() {
   });
   // What is imported is what was shown, whatever the form says by now.
   const confirm = form.onSubmit(() => {
-    if (job.order) job.begin({ ...job.order, reason: reason.trim(), look: false });
+    if (job.request) job.begin({ ...job.request, reason: reason.trim(), look: false });
   });
-  const isLook = job.order?.look === true;
+  const isPreview = job.request?.look === true;
   return (
     <>
       <PageHeader
@@ -69,8 +69,8 @@ export function BulkImportPage() {
       <ErrorNotice error={job.error} />
       {job.sent !== null && <Sending part={job.sent} />}
       {job.state && (
-        <Report job={job.state} fileName={isLook ? job.order?.file.name : undefined} onSave={job.save}>
-          {isLook &&
+        <Report job={job.state} fileName={isPreview ? job.request?.file.name : undefined} onSave={job.save}>
+          {isPreview &&
             job.state.state === 'done' &&
             job.state.counts.new + job.state.counts['already-known'] > 0 && (
               <StackForm onSubmit={confirm} maw={560} p="md">

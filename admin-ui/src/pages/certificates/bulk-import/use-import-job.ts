@@ -8,10 +8,10 @@ import type { ImportJob } from '../../../api/types.ts';
 import { fileAsBase64, saveFile } from '../../../components/files.ts';
 
 const PART_BYTES = 4 * 1024 * 1024;
-const FOLLOW_MS = 1_000;
+const POLL_MS = 1_000;
 const RETRIES = 5;
 
-interface Order {
+interface ImportRequest {
   readonly file: File;
   readonly passwords: File | null;
   readonly password: string;
@@ -24,19 +24,19 @@ export function useImportJob() {
   const [id, setId] = useState<string | null>(null);
   const [sent, setSent] = useState<number | null>(null);
   const begin = useMutation({
-    mutationFn: async ({ file, passwords, password, reason, look }: Order) => {
+    mutationFn: async ({ file, passwords, password, reason, look }: ImportRequest) => {
       const job = crypto.randomUUID();
       setId(null);
       for (let offset = 0; offset < file.size; ) {
         setSent(offset / file.size);
         const base64 = await fileAsBase64(new File([file.slice(offset, offset + PART_BYTES)], file.name));
-        offset = await again(
+        offset = await withRetries(
           async () => (await api.imports.upload.mutate({ id: job, offset, base64 })).receivedBytes,
         );
       }
       const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
-      const order = { id: job, fileName: file.name, password, passwordsBase64, reason, look };
-      await again(() => api.imports.start.mutate(order));
+      const request = { id: job, fileName: file.name, password, passwordsBase64, reason, look };
+      await withRetries(() => api.imports.start.mutate(request));
       setId(job);
     },
     onSettled: () => setSent(null),
@@ -50,12 +50,12 @@ export function useImportJob() {
       return state;
     },
     enabled: id !== null,
-    refetchInterval: ({ state }) => (state.data?.state === 'done' || state.error ? false : FOLLOW_MS),
+    refetchInterval: ({ state }) => (state.data?.state === 'done' || state.error ? false : POLL_MS),
   });
   return {
-    begin: (order: Order): void => begin.mutate(order),
+    begin: (request: ImportRequest): void => begin.mutate(request),
     /** The last one. */
-    order: begin.variables,
+    request: begin.variables,
     sent,
     state: query.data,
     error: begin.error ?? query.error,
@@ -67,14 +67,14 @@ export function useImportJob() {
 }
 
 /** A part that was lost on the way is sent again: the server knows what it has. */
-async function again<T>(send: () => Promise<T>): Promise<T> {
+async function withRetries<T>(send: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await send();
     } catch (error) {
       const isNetworkError = !(error as { data?: unknown }).data; // The server has not answered.
       if (!isNetworkError || attempt >= RETRIES) throw error;
-      await new Promise((resolve) => setTimeout(resolve, attempt * FOLLOW_MS));
+      await new Promise((resolve) => setTimeout(resolve, attempt * POLL_MS));
     }
   }
 }

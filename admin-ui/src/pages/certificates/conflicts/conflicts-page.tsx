@@ -15,14 +15,14 @@ import { CertificateTabs } from '../certificate-tabs.tsx';
 import { formatFingerprint, formatValidity, shortName } from '../certificate-text.ts';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
 
-interface Deciding {
+interface PendingDecision {
   readonly conflict: Conflict;
   readonly decision: Decision;
 }
 
 export function ConflictsPage() {
   const { t } = useTranslation();
-  const [deciding, setDeciding] = useState<Deciding | null>(null);
+  const [deciding, setDeciding] = useState<PendingDecision | null>(null);
   return (
     <>
       <PageHeader title={t('conflicts.title')} lead={t('conflicts.lead')} />
@@ -37,7 +37,7 @@ export function ConflictsPage() {
           { label: t('conflicts.inUse'), value: (row) => row.inUse?.fingerprint ?? null },
           { label: t('conflicts.came'), value: (row) => row.came.fingerprint },
         ]}
-        line={(conflict: Conflict) => (
+        renderRow={(conflict: Conflict) => (
           <ConflictItem key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
         )}
         empty={
@@ -57,7 +57,7 @@ export function ConflictsPage() {
   );
 }
 
-function ConflictItem({ conflict, onDecide }: { conflict: Conflict; onDecide(one: Deciding): void }) {
+function ConflictItem({ conflict, onDecide }: { conflict: Conflict; onDecide(one: PendingDecision): void }) {
   const { t } = useTranslation();
   const can = useCan();
   const { address, came, inUse } = conflict;

@@ -17,14 +17,14 @@ import { ImportDialog } from '../import-dialog.tsx';
 import { ExpiringItem } from './expiring-row.tsx';
 
 const DAYS = ['30', '90', '365'] as const;
-const WHOSE = ['all', 'ours', 'partners'] as const;
+const OWNERS = ['all', 'ours', 'partners'] as const;
 
 export function ExpiringPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [importing, setImporting] = useState(false);
   const [days, setDays] = useState('90');
-  const [whose, setWhose] = useState<(typeof WHOSE)[number]>('all');
+  const [whose, setWhose] = useState<(typeof OWNERS)[number]>('all');
   return (
     <>
       <PageHeader
@@ -49,7 +49,7 @@ export function ExpiringPage() {
           aria-label={t('certificates.kindFilter')}
           value={whose}
           onChange={(value) => setWhose(value as typeof whose)}
-          data={WHOSE.map((value) => ({ value, label: t(`ending.whose.${value}`) }))}
+          data={OWNERS.map((value) => ({ value, label: t(`ending.whose.${value}`) }))}
         />
       </Group>
       <OwnerNotices />
@@ -64,7 +64,7 @@ export function ExpiringPage() {
           { label: t('list.what'), value: (row) => t(`ending.what.${row.what}.name`) },
           { label: t('list.until'), value: (row) => row.endsAtMs, isTime: true, order: 'endsAtMs' },
         ]}
-        line={(row: ExpiringRow) => <ExpiringItem key={`${row.what} ${row.id} ${row.name}`} row={row} />}
+        renderRow={(row: ExpiringRow) => <ExpiringItem key={`${row.what} ${row.id} ${row.name}`} row={row} />}
         empty={
           <EmptyState icon={<IconCalendarCheck />} title={t('ending.none.title')}>
             {t('ending.none.text')}
@@ -82,9 +82,12 @@ function OwnerNotices() {
   const { t } = useTranslation();
   const can = useCan();
   const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
-  const choose = useAction((wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted }), {
-    invalidates: [KEY],
-  });
+  const choose = useAction(
+    (requested: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted: requested }),
+    {
+      invalidates: [KEY],
+    },
+  );
   if (!query.data) return null;
   return (
     <>

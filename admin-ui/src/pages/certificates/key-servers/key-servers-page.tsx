@@ -45,14 +45,14 @@ function FindCard() {
   const { t } = useTranslation();
   const form = useForm({ address: '' });
   const { address } = form.values;
-  const [taking, setTaking] = useState<{ source: string; key: FoundKey } | null>(null);
+  const [importTarget, setImportTarget] = useState<{ source: string; key: FoundKey } | null>(null);
   const find = useAction(() => api.keySearch.find.mutate({ address: address.trim() }));
   const submit = form.onSubmit(() => {
     if (address.trim() !== '') find.mutate();
   });
   const take = async (reason: string): Promise<void> => {
-    if (!taking) return;
-    const { source, key } = taking;
+    if (!importTarget) return;
+    const { source, key } = importTarget;
     const why = t('keyServers.foundAt', { source, reason });
     const report = await api.certificates.import.mutate({
       fileName: source,
@@ -85,24 +85,24 @@ function FindCard() {
           <Findings
             key={findings.source}
             findings={findings}
-            onTake={(key) => setTaking({ source: findings.source, key })}
+            onImport={(key) => setImportTarget({ source: findings.source, key })}
           />
         ))}
       </Stack>
       <ReasonDialog
-        opened={taking !== null}
+        opened={importTarget !== null}
         title={t('keyServers.import')}
         explanation={t('keyServers.importText')}
-        onClose={() => setTaking(null)}
+        onClose={() => setImportTarget(null)}
         onConfirm={take}
       >
-        {taking?.key.entry.about && <About about={taking.key.entry.about} />}
+        {importTarget?.key.entry.about && <About about={importTarget.key.entry.about} />}
       </ReasonDialog>
     </Card>
   );
 }
 
-function Findings({ findings, onTake }: { findings: SourceFindings; onTake(key: FoundKey): void }) {
+function Findings({ findings, onImport }: { findings: SourceFindings; onImport(key: FoundKey): void }) {
   const { t } = useTranslation();
   const can = useCan();
   const { source, problem, keys } = findings;
@@ -122,7 +122,7 @@ function Findings({ findings, onTake }: { findings: SourceFindings; onTake(key: 
               {key.entry.note !== '' && <Caption>{key.entry.note}</Caption>}
             </div>
             {key.entry.outcome === 'new' && can('certificates.import') ? (
-              <RowButton onClick={() => onTake(key)}>{t('keyServers.import')}</RowButton>
+              <RowButton onClick={() => onImport(key)}>{t('keyServers.import')}</RowButton>
             ) : (
               <Text size="xs">{t(`importOutcome.${key.entry.outcome}`)}</Text>
             )}

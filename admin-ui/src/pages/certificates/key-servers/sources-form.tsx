@@ -30,8 +30,8 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   const [editing, setEditing] = useState<{ at: number; source: KeySource } | null>(null);
   const [saving, setSaving] = useState(false);
   const canEdit = can('keySearch.set');
-  const wanted = { ...draft, never: splitList(draft.never) };
-  const isChanged = JSON.stringify(wanted) !== JSON.stringify(state.search);
+  const requested = { ...draft, never: splitList(draft.never) };
+  const isChanged = JSON.stringify(requested) !== JSON.stringify(state.search);
   const { sources } = draft;
   const put = (changed: readonly KeySource[]): void => form.setValues({ sources: [...changed] });
   const move = (from: number, to: number): void => {
@@ -77,7 +77,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
             },
             { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
           ]}
-          line={([at, source]) => (
+          renderRow={([at, source]) => (
             <SourceItem
               key={source.name}
               source={source}
@@ -142,7 +142,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
         title={t('keyServers.save')}
         explanation={t('keyServers.saveText')}
         onClose={() => setSaving(false)}
-        onConfirm={(reason) => api.keySearch.set.mutate({ search: wanted, reason })}
+        onConfirm={(reason) => api.keySearch.set.mutate({ search: requested, reason })}
         success={t('keyServers.saved')}
         invalidates={[KEY_SEARCH]}
       />

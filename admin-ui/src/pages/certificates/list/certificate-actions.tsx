@@ -21,7 +21,7 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
   const { trust, kind, technology, revoked } = certificate;
   // The company key has no address: nobody encrypts to it.
   const isOwnOpenPgp = kind === 'own' && technology === 'openpgp' && certificate.addresses.length > 0;
-  const decides = can('certificates.setTrust') && !revoked;
+  const canDecide = can('certificates.setTrust') && !revoked;
   return (
     <>
       <ExportMenu
@@ -29,10 +29,10 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
         onPrivate={() => setExporting(true)}
         onRevocation={() => setDecision('saveRevocation')}
       />
-      {decides && trust !== 'trusted' && (
+      {canDecide && trust !== 'trusted' && (
         <Button onClick={() => setDecision('trusted')}>{t('decision.trusted.action')}</Button>
       )}
-      {decides && trust !== 'distrusted' && kind !== 'own' && (
+      {canDecide && trust !== 'distrusted' && kind !== 'own' && (
         <SecondaryButton onClick={() => setDecision('distrusted')}>
           {t('decision.distrusted.action')}
         </SecondaryButton>
@@ -84,7 +84,8 @@ function ExportMenu({
   );
   const formats = certificate.exports.filter(isPublic);
   const secret = can('certificates.exportPrivate') && certificate.exports.find(isPrivate);
-  const revokes = can('certificates.exportRevocation') && certificate.exports.includes('openpgp-revocation');
+  const canExportRevocation =
+    can('certificates.exportRevocation') && certificate.exports.includes('openpgp-revocation');
   return (
     <>
       <ErrorNotice error={saving.error} />
@@ -104,7 +105,9 @@ function ExportMenu({
               {t(`export.${format}`)}
             </Menu.Item>
           ))}
-          {revokes && <Menu.Item onClick={onRevocation}>{t('export.openpgp-revocation')}</Menu.Item>}
+          {canExportRevocation && (
+            <Menu.Item onClick={onRevocation}>{t('export.openpgp-revocation')}</Menu.Item>
+          )}
           {secret && <Menu.Item onClick={onPrivate}>{t(`export.${secret}`)}</Menu.Item>}
         </Menu.Dropdown>
       </Menu>

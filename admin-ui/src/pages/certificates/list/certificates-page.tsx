@@ -32,7 +32,7 @@ import { CertificateState, stateOf } from './certificate-state.tsx';
 
 const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 25;
-const CHECKED_MS = 2_000; // Until the servers of a CA have answered.
+const CHECKING_POLL_MS = 2_000; // Until the servers of a CA have answered.
 const KINDS = ['', 'own', 'partner', 'authority'] as const;
 const route = getRouteApi('/certificates');
 
@@ -42,27 +42,28 @@ export function CertificatesPage() {
   const search = route.useSearch();
   const navigate = route.useNavigate();
   const [typed, setTyped] = useState(search.search ?? '');
-  const [settled] = useDebouncedValue(typed, DEBOUNCE_MS);
+  const [debounced] = useDebouncedValue(typed, DEBOUNCE_MS);
   const [page, setPage] = useState(0);
   const [importing, { open, close }] = useDisclosure(false);
   const kind = KINDS.find((k) => k !== '' && k === search.kind) as CertificateRow['kind'] | undefined;
   useEffect(() => {
     setPage(0);
-    void navigate({ search: (old) => ({ ...old, search: settled || undefined }), replace: true });
-  }, [settled, navigate]);
+    void navigate({ search: (old) => ({ ...old, search: debounced || undefined }), replace: true });
+  }, [debounced, navigate]);
   const [order, setOrder] = useState('');
   const fetchPage = (part: { page: number; pageRows: number }) =>
     api.certificates.list.query({
-      search: settled,
+      search: debounced,
       kind: kind ?? null,
       ...(order !== '' && { order }),
       ...part,
     });
   const query = useQuery({
-    queryKey: ['certificates', settled, kind, order, page],
+    queryKey: ['certificates', debounced, kind, order, page],
     queryFn: () => fetchPage({ page, pageRows: PAGE_ROWS }),
     placeholderData: keepPreviousData,
-    refetchInterval: ({ state }) => (state.data?.rows.some((row) => row.isBeingChecked) ? CHECKED_MS : false),
+    refetchInterval: ({ state }) =>
+      state.data?.rows.some((row) => row.isBeingChecked) ? CHECKING_POLL_MS : false,
   });
   const importButton = (
     <Button leftSection={<IconUpload size={16} aria-hidden />} onClick={open}>
@@ -123,10 +124,10 @@ export function CertificatesPage() {
               {rows.length === 0 && (
                 <EmptyState
                   icon={<IconCertificate />}
-                  title={t(settled ? 'certificates.notFound.title' : 'certificates.none.title')}
+                  title={t(debounced ? 'certificates.notFound.title' : 'certificates.none.title')}
                   action={can('certificates.import') ? importButton : undefined}
                 >
-                  {t(settled ? 'certificates.notFound.text' : 'certificates.none.text')}
+                  {t(debounced ? 'certificates.notFound.text' : 'certificates.none.text')}
                 </EmptyState>
               )}
             </Surface>
@@ -143,7 +144,7 @@ export function CertificatesPage() {
               )}
             </Group>
             {total > 0 && (kind === 'own' || kind === 'partner') && (
-              <BulkExport kind={kind} search={settled} />
+              <BulkExport kind={kind} search={debounced} />
             )}
           </Stack>
         )}

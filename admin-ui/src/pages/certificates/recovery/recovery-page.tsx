@@ -50,12 +50,12 @@ export function RecoveryPage() {
         />
         <Button type="submit">{t('recovery.find')}</Button>
       </InlineForm>
-      {address !== undefined && <KeysOf key={address} address={address} />}
+      {address !== undefined && <RecoverableKeys key={address} address={address} />}
     </>
   );
 }
 
-function KeysOf({ address }: { address: string }) {
+function RecoverableKeys({ address }: { address: string }) {
   const { t } = useTranslation();
   const can = useCan();
   const query = useQuery({

@@ -45,7 +45,7 @@ export function TimeStampsPage() {
                 name={t('timeStamps.title')}
                 rows={servers}
                 columns={[{ label: t('list.address'), value: (row) => row.url }]}
-                line={(server) => (
+                renderRow={(server) => (
                   <TimeStampServerItem
                     key={server.url}
                     server={server}

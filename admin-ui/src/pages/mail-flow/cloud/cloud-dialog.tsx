@@ -47,14 +47,14 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
   });
   const { name, reason, domains, ...draft } = form.values;
   const save = async (): Promise<void> => {
-    const wanted = { ...draft, domains: splitList(domains.toLowerCase()) };
+    const requested = { ...draft, domains: splitList(domains.toLowerCase()) };
     const { kind } = draft;
     const isExchange = kind === 'exchange-online';
     const hosts =
       draft.host === '' || draft.relayHost === ''
-        ? await api.cloudGuide.usualHosts.query({ kind, domain: wanted.domains[0] ?? '' })
+        ? await api.cloudGuide.usualHosts.query({ kind, domain: requested.domains[0] ?? '' })
         : {};
-    const settings = { ...wanted, ...hosts, tenantId: isExchange ? draft.tenantId : null };
+    const settings = { ...requested, ...hosts, tenantId: isExchange ? draft.tenantId : null };
     if (server) await api.cloud.change.mutate({ name, settings, reason });
     else await api.cloud.add.mutate({ name, settings });
   };

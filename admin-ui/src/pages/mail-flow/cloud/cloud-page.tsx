@@ -40,7 +40,7 @@ export function CloudPage() {
               name={t('cloud.title')}
               rows={servers}
               columns={[{ label: t('list.name'), value: (row) => row.name }]}
-              line={(server) => <CloudItem key={server.name} server={server} />}
+              renderRow={(server) => <CloudItem key={server.name} server={server} />}
             />
             {servers.length === 0 && (
               <EmptyState icon={<IconCloud />} title={t('cloud.none.title')} action={add}>

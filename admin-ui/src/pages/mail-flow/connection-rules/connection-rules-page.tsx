@@ -14,7 +14,7 @@ import { TestCard } from './test-card.tsx';
 
 export function ConnectionRulesPage() {
   const { t } = useTranslation();
-  const query = useQuery({ queryKey: ['door'], queryFn: () => api.door.state.query() });
+  const query = useQuery({ queryKey: ['door'], queryFn: () => api.door.state.query() }); // legacy name
   return (
     <>
       <PageHeader title={t('door.title')} lead={t('door.lead')} />
@@ -36,7 +36,7 @@ export function ConnectionRulesPage() {
 /** What this gateway refused last, with the rule that did it. */
 function RejectionsCard() {
   const { t } = useTranslation();
-  const query = useQuery({ queryKey: ['door', 'refused'], queryFn: () => api.door.refused.query() });
+  const query = useQuery({ queryKey: ['door', 'refused'], queryFn: () => api.door.refused.query() }); // legacy name
   return (
     <QueryResult query={query}>
       {(rows) => (
@@ -54,7 +54,7 @@ function RejectionsCard() {
               { label: t('list.answer'), value: (row) => row.reply },
               { label: t('list.rule'), value: (row) => row.rule, filter: true },
             ]}
-            line={(row) => (
+            renderRow={(row) => (
               <div key={Object.values(row).join(' ')} className="sg-row">
                 <LongText>{row.reply}</LongText>
                 <Hint long>

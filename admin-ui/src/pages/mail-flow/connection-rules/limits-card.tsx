@@ -12,13 +12,13 @@ import { Surface } from '../../../components/layout.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
 
 type Limit = ConnectionRulesState['limits'][number];
-type Change = Parameters<typeof api.door.setLimits.mutate>[0]['limits'];
+type Change = Parameters<typeof api.door.setLimits.mutate>[0]['limits']; // legacy name
 
 const MB = 1024 * 1024;
 /** As people write them. */
 const UNITS: Partial<Record<Limit['name'], number>> = { sizeBytesMax: MB, idleTimeoutMs: 1000 };
 const CHECKS = ['peerName', 'heloName', 'senderDomain', 'recipientDomain'] as const;
-const FOLLOWS = ['off', 'later', 'refuse'] as const;
+const DNS_ACTIONS = ['off', 'later', 'refuse'] as const;
 const SESSION_LOGS = ['none', 'sessions', 'commands'] as const;
 
 export function LimitsCard({ limits }: { limits: readonly Limit[] }) {
@@ -74,7 +74,7 @@ function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
       explanation={t('door.limitText')}
       action={t('door.save')}
       onClose={onClose}
-      onConfirm={(reason) => api.door.setLimits.mutate({ limits: { [name]: draft } as Change, reason })}
+      onConfirm={(reason) => api.door.setLimits.mutate({ limits: { [name]: draft } as Change, reason })} // legacy name
       invalidates={[['door']]}
     >
       {typeof value === 'number' && (
@@ -102,9 +102,9 @@ function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
             label={t(`door.check.${check}`)}
             value={checks[check] ?? 'off'}
             onChange={(event) =>
-              setDraft({ ...checks, [check]: event.currentTarget.value as (typeof FOLLOWS)[number] })
+              setDraft({ ...checks, [check]: event.currentTarget.value as (typeof DNS_ACTIONS)[number] })
             }
-            data={FOLLOWS.map((then) => ({ value: then, label: t(`door.then.${then}`) }))}
+            data={DNS_ACTIONS.map((then) => ({ value: then, label: t(`door.then.${then}`) }))}
           />
         ))}
     </ReasonDialog>

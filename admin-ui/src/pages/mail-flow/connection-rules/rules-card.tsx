@@ -68,7 +68,7 @@ function RulesDialog({ state, onClose }: DialogProps) {
   const { t } = useTranslation();
   const [source, setSource] = useState(state.source);
   const form = useForm({ anyway: false });
-  const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' }));
+  const check = useAction(() => api.door.setRules.mutate({ source, dryRun: true, reason: 'dry run' })); // legacy name
   const found = check.data;
   const isGood =
     found !== undefined && found.problems.length === 0 && (found.missed.length === 0 || form.values.anyway);
@@ -79,8 +79,8 @@ function RulesDialog({ state, onClose }: DialogProps) {
       action={t('door.save')}
       blocked={!isGood}
       onClose={onClose}
-      onConfirm={(reason) =>
-        api.door.setRules.mutate({ source, version: state.version, anyway: true, reason })
+      onConfirm={
+        (reason) => api.door.setRules.mutate({ source, version: state.version, anyway: true, reason }) // legacy name
       }
       invalidates={[['door']]}
     >

@@ -1,4 +1,4 @@
-/** What a client would be told: a dry run of the rules in force. */
+/** Tests the current connection rules: the replies that a client would receive. */
 import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -11,12 +11,14 @@ import { LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
+const testRules = api.door.explain.mutate; // legacy name
+
 export function TestCard({ listeners }: { listeners: readonly string[] }) {
   const { t } = useTranslation();
   const form = useForm({ peer: '', listener: '', sender: '', recipient: '' });
   const { peer, listener, sender, recipient } = form.values;
   const trial = useAction(() =>
-    api.door.explain.mutate({
+    testRules({
       peer: peer.trim(),
       ...(listener && { listener }),
       ...(sender.trim() && { sender: sender.trim() === '<>' ? '' : sender.trim() }),

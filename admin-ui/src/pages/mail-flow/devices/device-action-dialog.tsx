@@ -21,13 +21,13 @@ export type DeviceAction =
   | 'enable'
   | 'remove';
 
-interface ActProps {
+interface ActionNameProps {
   readonly act: DeviceAction;
   readonly device: DeviceRow;
   onClose(): void;
 }
 
-export function DeviceActionDialog({ act, device, onClose }: ActProps) {
+export function DeviceActionDialog({ act, device, onClose }: ActionNameProps) {
   const { t } = useTranslation();
   const { name } = device;
   const [password, setPassword] = useState<string | null>(null);
@@ -47,11 +47,15 @@ export function DeviceActionDialog({ act, device, onClose }: ActProps) {
   const { oldForHours, certificate, host, proof } = form.values;
   const run = async (reason: string): Promise<void> => {
     if (act === 'password') {
-      const made = await api.devices.newPassword.mutate({ name, oldForHours: Number(oldForHours), reason });
-      setPassword(made.password);
+      const created = await api.devices.newPassword.mutate({
+        name,
+        oldForHours: Number(oldForHours),
+        reason,
+      });
+      setPassword(created.password);
     } else if (act === 'certificate') {
-      const made = await api.devices.issueCertificate.mutate({ name, reason });
-      const base64 = await fileAsBase64(new Blob([made.key + made.certificate]));
+      const created = await api.devices.issueCertificate.mutate({ name, reason });
+      const base64 = await fileAsBase64(new Blob([created.key + created.certificate]));
       saveFile({ fileName: `${name}.pem`, mediaType: 'application/x-pem-file', base64 });
     } else if (act === 'trust' && host.trim() !== '') {
       const authority = certificate.trim() || null;

@@ -33,9 +33,9 @@ export function DevicesPage() {
       <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={add} />
       <MailFlowTabs />
       <QueryResult query={query}>
-        {({ devices, door, refused }) => (
+        {({ devices, door: listener /* legacy name */, refused }) => (
           <>
-            {door === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
+            {listener === null && <Notice tone="warn">{t('devices.noDoor')}</Notice>}
             <Surface title={t('devices.list')} flush>
               <RowList
                 name={t('devices.list')}
@@ -50,7 +50,7 @@ export function DevicesPage() {
                   { label: t('list.address'), value: (row) => row.settings.peers.join(' ') },
                   { label: t('list.details'), value: (row) => row.settings.note },
                 ]}
-                line={(device) => (
+                renderRow={(device) => (
                   <DeviceItem
                     key={device.name}
                     device={device}
@@ -65,7 +65,7 @@ export function DevicesPage() {
                 </EmptyState>
               )}
             </Surface>
-            {door && <Hint>{t('devices.door', { host: door.host, ports: portsOf(door) })}</Hint>}
+            {listener && <Hint>{t('devices.door', { host: listener.host, ports: portsOf(listener) })}</Hint>}
             {refused.length > 0 && <Refused refused={refused} />}
           </>
         )}
@@ -96,7 +96,7 @@ function Refused({ refused }: Pick<DevicesState, 'refused'>) {
           { label: t('list.name'), value: (row) => row.device },
           { label: t('reason.label'), value: (row) => t(`devices.why.${row.why}`), filter: true },
         ]}
-        line={({ atMs, peer, device, why, detail, count }) => (
+        renderRow={({ atMs, peer, device, why, detail, count }) => (
           <div className="sg-row" key={`${peer} ${device} ${why}`}>
             <RowTitle long>{device === null ? peer : `${device} (${peer})`}</RowTitle>
             <LongText>

@@ -52,7 +52,7 @@ export function DkimPage() {
                 },
                 { label: t('list.name'), value: ({ keys }) => keys.map(({ name }) => name).join(', ') },
               ]}
-              line={(one) => <DkimDomainCard key={one.domain} row={one} onStep={setStep} />}
+              renderRow={(one) => <DkimDomainCard key={one.domain} row={one} onStep={setStep} />}
             />
             <MailChecksCard state={state} />
           </>

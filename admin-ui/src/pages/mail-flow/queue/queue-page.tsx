@@ -10,7 +10,7 @@ import { api } from '../../../api/client.ts';
 import type { QueuedList, QueuedRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
-import { FromTo } from '../../../components/envelope-lines.tsx';
+import { EnvelopeLines } from '../../../components/envelope-lines.tsx';
 import { BounceTextField, SearchField, SortSelect } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RelativeTime } from '../../../components/format.tsx';
@@ -22,7 +22,7 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { GapNotices, useWaitingPages, type WaitingPages, WaitingRows } from '../../messages/cursor-list.tsx';
+import { CursorList, type CursorPages, GapNotices, useCursorPages } from '../../messages/cursor-list.tsx';
 import { messageColumns } from '../../messages/message-row.tsx';
 import { QueuedActions } from '../../messages/queued-actions.tsx';
 import { MailFlowTabs } from '../mail-flow-tabs.tsx';
@@ -39,7 +39,7 @@ export function QueuePage() {
   const { search = '', state } = useSearch({ from: '/mail-flow/queue' });
   const form = useForm({ ...NO_FILTERS, search, state: state === 'stopped' ? state : '' });
   const [filters] = useDebouncedValue(form.values, DEBOUNCE_MS);
-  const { query, pages } = useWaitingPages(['queue', filters], (page) =>
+  const { query, pages } = useCursorPages(['queue', filters], (page) =>
     api.queue.queuedEverywhere.query({
       ...page,
       search: filters.search,
@@ -80,7 +80,7 @@ export function QueuePage() {
 
 interface ListsProps {
   readonly list: QueuedList;
-  readonly pages: WaitingPages<QueuedRow>;
+  readonly pages: CursorPages<QueuedRow>;
   readonly columns: readonly Column<QueuedRow>[];
 }
 
@@ -109,14 +109,14 @@ function Lists({ list, pages, columns }: ListsProps) {
                 { label: t('list.since'), value: (row) => row.oldestMs, isTime: true },
                 { label: t('list.answer'), value: (row) => row.lastAnswer },
               ]}
-              line={(row) => <DomainItem key={row.domain} row={row} />}
+              renderRow={(row) => <DomainItem key={row.domain} row={row} />}
             />
           </Surface>
           <Surface title={t('mails.nav')} flush>
-            <WaitingRows
+            <CursorList
               name={t('queue.title')}
               {...{ list, pages, columns }}
-              line={(row) => <MessageItem key={`${row.gateway} ${row.queueId}`} row={row} />}
+              renderRow={(row) => <MessageItem key={`${row.gateway} ${row.queueId}`} row={row} />}
             />
           </Surface>
         </>
@@ -148,7 +148,7 @@ function MessageItem({ row }: { row: QueuedRow }) {
   const state = row.nextAttemptMs === null ? t('queue.stopped') : '';
   const link = (className: string) => (
     <Link to="/mails/$spoolId" params={{ spoolId: row.spoolId }} className={className}>
-      <FromTo sender={row.sender} recipients={row.waiting} atMs={row.queuedAtMs} />
+      <EnvelopeLines sender={row.sender} recipients={row.waiting} atMs={row.queuedAtMs} />
       <Caption long>{[state, row.lastAnswer, row.gateway].filter(Boolean).join(' · ')}</Caption>
     </Link>
   );
@@ -162,14 +162,14 @@ function MessageItem({ row }: { row: QueuedRow }) {
   );
 }
 
-const ACTS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
-type Act = (typeof ACTS)[number];
+const ACTIONS = ['retry', 'stop', 'resume', 'giveBack', 'remove'] as const;
+type ActionName = (typeof ACTIONS)[number];
 
 /** What an operator can do with all mail that waits for a domain, on all gateways. */
 function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [act, setAct] = useState<Act | null>(null);
+  const [act, setAct] = useState<ActionName | null>(null);
   const form = useForm({ text: '' });
   if (!can('queue.applyToDomain')) return null;
   const shown = act ?? 'retry';
@@ -193,7 +193,7 @@ function DomainActions({ domain, hasStopped }: { domain: string; hasStopped: boo
   };
   return (
     <Group gap="xs" mt="xs">
-      {ACTS.filter((one) => one !== 'resume' || hasStopped).map((one) => (
+      {ACTIONS.filter((one) => one !== 'resume' || hasStopped).map((one) => (
         <RowButton key={one} onClick={() => setAct(one)}>
           {t(`queue.act.${one}.action`)}
         </RowButton>

@@ -47,7 +47,7 @@ export function TlsPage() {
                     { label: t('list.succeeded'), value: (row) => row.succeeded },
                     { label: t('list.failed'), value: (row) => row.failed },
                   ]}
-                  line={(row) => <DomainRow key={row.domain} row={row} />}
+                  renderRow={(row) => <DomainRow key={row.domain} row={row} />}
                 />
               </>
             )}
@@ -107,7 +107,7 @@ function ReportedCard() {
                 { label: t('list.failed'), value: (row) => row.failed },
                 { label: t('list.who'), value: (row) => row.by.join(' ') },
               ]}
-              line={({ domain, succeeded, failed, faults, by, isUnproven }) => (
+              renderRow={({ domain, succeeded, failed, faults, by, isUnproven }) => (
                 <div key={domain} className="sg-row">
                   <RowTitle long>{domain}</RowTitle>
                   <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>

@@ -14,7 +14,7 @@ import { useForm } from '../../../components/use-form.ts';
 import type { SignInState } from './sign-in-state.ts';
 
 type Account = SignInState['accounts'][number];
-type Act = 'removeFactor' | 'bind';
+type ActionName = 'removeFactor' | 'bind';
 
 const hasFactor = (one: Account): boolean => one.appSinceMs !== null || one.passkeys.length > 0;
 const signInMethod = (one: Account) =>
@@ -23,7 +23,7 @@ const signInMethod = (one: Account) =>
 export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [open, setOpen] = useState<{ act: Act; account: Account } | null>(null);
+  const [open, setOpen] = useState<{ act: ActionName; account: Account } | null>(null);
   const detailsOf = (one: Account): string =>
     [
       one.subject ?? [],
@@ -34,7 +34,7 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
     ]
       .flat()
       .join(' · ');
-  const button = (act: Act, account: Account) =>
+  const button = (act: ActionName, account: Account) =>
     can(`signIn.${act}`) && (
       <SubtleButton
         aria-label={`${account.id}: ${t(`accounts.${act}`)}`}
@@ -53,7 +53,7 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
           { label: t('sessions.by'), value: (one) => t(`accounts.way.${signInMethod(one)}`), filter: true },
           { label: t('factors.title'), value: detailsOf },
         ]}
-        line={(one) => (
+        renderRow={(one) => (
           <Group key={one.id} className="sg-row" justify="space-between" gap="sm">
             <div className="sg-long">
               <RowTitle>{one.id}</RowTitle>
@@ -74,7 +74,7 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
   );
 }
 
-function AccountDialog({ act, account, onClose }: { act: Act; account: Account; onClose(): void }) {
+function AccountDialog({ act, account, onClose }: { act: ActionName; account: Account; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ subject: account.subject ?? '', factor: 'all' });
   const { subject, factor } = form.values;

@@ -20,11 +20,11 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
   const can = useCan();
   const isItself = useSession().method === 'break-glass';
   const [act, setAct] = useState<'make' | 'renew' | 'acknowledge' | null>(null);
-  const [made, setMade] = useState<{ id: string; password: string } | null>(null);
+  const [created, setCreated] = useState<{ id: string; password: string } | null>(null);
   const perform = async (reason: string): Promise<void> => {
     const sessions = uses.map(({ id }) => id);
     if (act === 'acknowledge') await api.signIn.acknowledgeBreakGlass.mutate({ sessions, reason });
-    else setMade(await api.signIn.makeBreakGlass.mutate({ reason }));
+    else setCreated(await api.signIn.makeBreakGlass.mutate({ reason }));
   };
   const creating = breakGlass?.enabled ? 'renew' : 'make';
   const mark = (
@@ -58,11 +58,11 @@ export function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: 
         onConfirm={perform}
         invalidates={[ALL_QUERIES]}
       />
-      <Dialog opened={made !== null} title={t('breakGlass.title')} onClose={() => setMade(null)}>
+      <Dialog opened={created !== null} title={t('breakGlass.title')} onClose={() => setCreated(null)}>
         <Stack>
-          <Notice tone="warn">{t('breakGlass.shown', { id: made?.id })}</Notice>
-          <RevealedSecret password={made?.password ?? ''} />
-          <Button onClick={() => setMade(null)}>{t('factors.kept')}</Button>
+          <Notice tone="warn">{t('breakGlass.shown', { id: created?.id })}</Notice>
+          <RevealedSecret password={created?.password ?? ''} />
+          <Button onClick={() => setCreated(null)}>{t('factors.kept')}</Button>
         </Stack>
       </Dialog>
     </Surface>

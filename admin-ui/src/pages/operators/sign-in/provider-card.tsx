@@ -77,12 +77,12 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
   });
   const pages = typed.pages.split(/[\s,]+/).filter(Boolean);
   const save = async (reason: string): Promise<void> => {
-    const meanings = typed.rolesClaim.trim() === '' ? [] : roles.filter(({ value }) => value.trim() !== '');
+    const mappings = typed.rolesClaim.trim() === '' ? [] : roles.filter(({ value }) => value.trim() !== '');
     await api.signIn.setProvider.mutate({
       ...typed,
       secret: typed.secret || undefined,
       pages,
-      roles: meanings,
+      roles: mappings,
       reason,
     });
   };

@@ -46,7 +46,7 @@ export function TokensPage() {
       {can('tokens.make') && <Button onClick={() => setCreating(true)}>{t('tokens.make')}</Button>}
     </Group>
   );
-  const line = (row: TokenRow) => (
+  const renderRow = (row: TokenRow) => (
     <TokenItem key={row.id} row={row} onRevoke={can('tokens.revoke') ? setRevoking : null} />
   );
   const empty = (
@@ -61,7 +61,7 @@ export function TokensPage() {
       <QueryResult query={query}>
         {(rows) => (
           <Surface flush>
-            <RowList name={t('tokens.title')} {...{ rows, columns, line, empty }} />
+            <RowList name={t('tokens.title')} {...{ rows, columns, renderRow, empty }} />
           </Surface>
         )}
       </QueryResult>

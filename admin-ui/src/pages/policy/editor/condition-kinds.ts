@@ -7,8 +7,8 @@ import i18next, { type TFunction } from 'i18next';
 import { api } from '../../../api/client.ts';
 import type { Condition } from '../../../api/types.ts';
 
-type KeysOf<T> = T extends unknown ? keyof T : never;
-export type ConditionKind = KeysOf<Condition>;
+type RecoverableKeys<T> = T extends unknown ? keyof T : never;
+export type ConditionKind = RecoverableKeys<Condition>;
 export type Group = 'all' | 'any' | 'not';
 export type SingleKind = Exclude<ConditionKind, Group>;
 export type ConditionKinds = Awaited<ReturnType<typeof api.policy.conditions.query>>;

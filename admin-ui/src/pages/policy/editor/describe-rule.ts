@@ -14,89 +14,91 @@ import type { Time } from './time-value.tsx';
 import { weekdayName } from './weekday-name.ts';
 
 /** Groups within groups are put in brackets; the outermost is not. */
-export function conditionWords(c: Condition, kinds: ConditionKinds, t: TFunction, inner = false): string {
+export function describeCondition(c: Condition, kinds: ConditionKinds, t: TFunction, inner = false): string {
   const joined = (members: readonly Condition[], word: string): string => {
     const text = members
-      .map((member) => conditionWords(member, kinds, t, members.length > 1))
+      .map((member) => describeCondition(member, kinds, t, members.length > 1))
       .join(` ${word} `);
     return inner && members.length > 1 ? `(${text})` : text;
   };
   if ('all' in c) return c.all.length === 0 ? t('words.always') : joined(c.all, t('words.and'));
   if ('any' in c) return c.any.length === 0 ? t('words.never') : joined(c.any, t('words.or'));
-  if ('not' in c) return t('words.not', { condition: conditionWords(c.not, kinds, t, true) });
+  if ('not' in c) return t('words.not', { condition: describeCondition(c.not, kinds, t, true) });
   const kind = kindOf(c) as SingleKind;
-  return singleWords(kind, kinds[kind].field, conditionValue(c), t);
+  return describeSingle(kind, kinds[kind].field, conditionValue(c), t);
 }
 
 const MEGABYTE = 1024 ** 2;
 
-function singleWords(kind: SingleKind, field: ConditionField, asked: unknown, t: TFunction): string {
-  const told = (name: string, places = {}): string => conditionText(t, `${kind}.${name}`, places);
+function describeSingle(kind: SingleKind, field: ConditionField, operand: unknown, t: TFunction): string {
+  const phrase = (name: string, places = {}): string => conditionText(t, `${kind}.${name}`, places);
   switch (field.type) {
     case 'yesno':
-      return told(asked === true ? 'yes' : 'no');
+      return phrase(operand === true ? 'yes' : 'no');
     case 'choice':
-      return told(`says.${asked}`);
+      return phrase(`says.${operand}`);
     case 'texts':
     case 'patterns':
-      return told('says', { value: [asked].flat().join(` ${t('words.or')} `) });
+      return phrase('says', { value: [operand].flat().join(` ${t('words.or')} `) });
     case 'megabytes':
-      return told('says', { value: Number((Number(asked) / MEGABYTE).toFixed(2)) });
+      return phrase('says', { value: Number((Number(operand) / MEGABYTE).toFixed(2)) });
     case 'time':
-      return told('says', { value: timeWords(asked as Time, field.weekdays, told, t) });
+      return phrase('says', { value: describeTime(operand as Time, field.weekdays, phrase, t) });
     case 'attachment':
-      return attachmentWords(asked as Attachment, told, t('words.and'));
+      return describeAttachment(operand as Attachment, phrase, t('words.and'));
     case 'header': {
-      const { name, matches: value } = asked as { name: string; matches?: string };
-      return value === undefined ? told('isThere', { field: name }) : told('says', { field: name, value });
+      const { name, matches: value } = operand as { name: string; matches?: string };
+      return value === undefined
+        ? phrase('isThere', { field: name })
+        : phrase('says', { field: name, value });
     }
     case 'group': {
-      const { of, is } = asked as { of: string; is: string | string[] };
-      return told('says', { who: told(`of.${of}`), value: [is].flat().join(` ${t('words.or')} `) });
+      const { of, is } = operand as { of: string; is: string | string[] };
+      return phrase('says', { who: phrase(`of.${of}`), value: [is].flat().join(` ${t('words.or')} `) });
     }
     case 'attribute': {
-      const { of, name, matches } = asked as { of: string; name: string; matches: string | string[] };
+      const { of, name, matches } = operand as { of: string; name: string; matches: string | string[] };
       const value = [matches].flat().join(` ${t('words.or')} `);
-      return told('says', { who: told(`of.${of}`), name, value });
+      return phrase('says', { who: phrase(`of.${of}`), name, value });
     }
     case 'nothing':
     case 'command':
     case 'text':
-      return told('says', { value: asked });
+      return phrase('says', { value: operand });
   }
 }
 
-function timeWords(
+function describeTime(
   { weekdays = [], hours, days, from, until, zone }: Time,
   known: readonly string[],
-  told: (name: string, places?: object) => string,
+  phrase: (name: string, places?: object) => string,
   t: TFunction,
 ): string {
   const names = weekdays.map((day) => weekdayName(known.indexOf(day), i18next.language));
   return [
     ...(names.length > 0 ? [names.join(` ${t('words.or')} `)] : []),
-    ...(days === undefined ? [] : [told('days', { value: days })]),
-    ...(from === undefined ? [] : [told('from', { value: from })]),
-    ...(until === undefined ? [] : [told('until', { value: until })]),
+    ...(days === undefined ? [] : [phrase('days', { value: days })]),
+    ...(from === undefined ? [] : [phrase('from', { value: from })]),
+    ...(until === undefined ? [] : [phrase('until', { value: until })]),
     ...(hours === undefined ? [] : [hours.replace('-', '–')]),
     zone,
   ].join(', ');
 }
 
-function attachmentWords(
+function describeAttachment(
   { any, name, type, countOver }: Attachment,
-  told: (name: string, places?: object) => string,
+  phrase: (name: string, places?: object) => string,
   and: string,
 ): string {
-  if (any === false) return told('none');
+  if (any === false) return phrase('none');
   const parts: string[] = [];
-  if (name !== undefined) parts.push(told('named', { value: name }));
-  if (type !== undefined) parts.push(told('ofType', { value: type }));
-  if (countOver !== undefined) parts.push(told('more', { count: countOver }));
-  return parts.length === 0 ? told('any') : parts.join(` ${and} `);
+  if (name !== undefined) parts.push(phrase('named', { value: name }));
+  if (type !== undefined) parts.push(phrase('ofType', { value: type }));
+  if (countOver !== undefined) parts.push(phrase('more', { count: countOver }));
+  return parts.length === 0 ? phrase('any') : parts.join(` ${and} `);
 }
 
-function signWords(action: Extract<Action, { do: 'sign' }>, t: TFunction): string {
+function describeSign(action: Extract<Action, { do: 'sign' }>, t: TFunction): string {
   const { method, form, timeStamp } = action;
   const signer = action.as ? [t(`signAs.${action.as}`)] : [];
   const stamp = timeStamp ? [t(`timeStampDemand.${timeStamp}`)] : [];
@@ -106,19 +108,19 @@ function signWords(action: Extract<Action, { do: 'sign' }>, t: TFunction): strin
     : t('actionWords.sign', { form: how });
 }
 
-const kindWords = (kinds: readonly string[], t: TFunction): string =>
+const describeKinds = (kinds: readonly string[], t: TFunction): string =>
   kinds.map((kind) => t(`technology.${kind}`)).join(', ');
 
-function verifyWords({ tagSubject, inBody }: Extract<Action, { do: 'verify' }>, t: TFunction): string {
+function describeVerify({ tagSubject, inBody }: Extract<Action, { do: 'verify' }>, t: TFunction): string {
   const subject = { problems: 'verifyTagProblems', true: 'verifyTag', false: 'verify' }[String(tagSubject)];
   const words = t(`actionWords.${subject}`);
   return inBody ? `${words} (${t(`inBody.${inBody}`)})` : words;
 }
 
-function actionWords(action: Action, t: TFunction): string {
+function describeAction(action: Action, t: TFunction): string {
   switch (action.do) {
     case 'sign':
-      return signWords(action, t);
+      return describeSign(action, t);
     case 'encrypt': {
       const methods = action.methods.map((m) => t(`technology.${m}`)).join(` ${t('words.else')} `);
       return t('actionWords.encrypt', {
@@ -131,9 +133,9 @@ function actionWords(action: Action, t: TFunction): string {
       });
     }
     case 'verify':
-      return verifyWords(action, t);
+      return describeVerify(action, t);
     case 'attachKeys':
-      return t('actionWords.attachKeys', { kinds: kindWords(action.kinds, t) });
+      return t('actionWords.attachKeys', { kinds: describeKinds(action.kinds, t) });
     case 'linkFiles':
       return t('actionWords.linkFiles', {
         size: action.above,
@@ -141,7 +143,7 @@ function actionWords(action: Action, t: TFunction): string {
       });
     case 'makeKeys':
       return t('actionWords.makeKeys', {
-        kinds: kindWords(action.kinds, t),
+        kinds: describeKinds(action.kinds, t),
         who: t(`keysFor.${action.for}`),
       });
     case 'forward':
@@ -169,8 +171,8 @@ function actionWords(action: Action, t: TFunction): string {
   }
 }
 
-export function passWords(pass: Pass, t: TFunction): string[] {
-  const words = pass.actions.map((action) => actionWords(action, t));
+export function describePass(pass: Pass, t: TFunction): string[] {
+  const words = pass.actions.map((action) => describeAction(action, t));
   return pass.deliverTo === undefined
     ? words
     : [...words, t('actionWords.deliverTo', { address: pass.deliverTo })];

@@ -67,7 +67,7 @@ type View = 'cards' | 'source';
 
 /** A draft under edit in two forms, cards and source, kept the same by the gateway's own reader. */
 function useDraft(start: RuleSet, version: number, onSaved: () => void) {
-  const whose = usePolicyScope();
+  const scope = usePolicyScope();
   const [view, setView] = useState<View>('cards');
   const [book, setBook] = useState(start);
   const [source, setSource] = useState('');
@@ -87,17 +87,17 @@ function useDraft(start: RuleSet, version: number, onSaved: () => void) {
     setProblems([...answer.problems, ...answer.doubts]);
     return answer.problems.length === 0;
   };
-  const show = useAction(async (wanted: View) => {
-    if (wanted === view) return;
-    if (wanted === 'source') await writeSource();
+  const show = useAction(async (requested: View) => {
+    if (requested === view) return;
+    if (requested === 'source') await writeSource();
     else if ((await readSource()) === null) return;
-    setView(wanted);
+    setView(requested);
   });
   const save = useMutation({
     mutationFn: async () => {
       const toSave = view === 'source' ? await readSource() : (await writeSource()) ? book : null;
       if (toSave === null) return false;
-      await api.policy.saveDraft.mutate({ ...whose, book: toSave, version });
+      await api.policy.saveDraft.mutate({ ...scope, book: toSave, version });
       return true;
     },
     onSuccess: async (saved) => {

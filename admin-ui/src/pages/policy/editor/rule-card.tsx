@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
 import { BodyText, LongText, Problems } from '../../../components/text.tsx';
 import { useConditionKinds } from './condition-kinds.ts';
-import { conditionWords, passWords } from './describe-rule.ts';
+import { describeCondition, describePass } from './describe-rule.ts';
 
 interface RuleCardProps {
   readonly rule: Rule;
@@ -30,7 +30,7 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
           {aside}
         </Group>
         <LongText mt={4}>
-          <strong>{t('rules.when')}</strong> {conditionWords(rule.when, kinds, t)}
+          <strong>{t('rules.when')}</strong> {describeCondition(rule.when, kinds, t)}
         </LongText>
         {rule.passes.map((pass, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: passes have no name but their place in the rule.
@@ -41,7 +41,7 @@ export function RuleCard({ rule, number, aside, problems = [] }: RuleCardProps) 
               </strong>
             </BodyText>
             <List size="sm" spacing={2}>
-              {passWords(pass, t).map((words) => (
+              {describePass(pass, t).map((words) => (
                 <List.Item key={words} className="sg-long">
                   {words}
                 </List.Item>

@@ -13,7 +13,12 @@ import { NamesEditor } from './names-editor.tsx';
 import { RuleCard } from './rule-card.tsx';
 import { RuleEditor } from './rule-editor.tsx';
 import { RuleSetNamesProvider } from './rule-set-names.ts';
-import { MeetingChoice, RuleSetSwitch, WeakCiphersEditor, WinmailChoice } from './rule-set-options.tsx';
+import {
+  MeetingRequestsOption,
+  RuleSetSwitch,
+  WeakCiphersEditor,
+  WinmailOption,
+} from './rule-set-options.tsx';
 
 interface RuleSetCardsProps {
   readonly book: RuleSet;
@@ -21,10 +26,10 @@ interface RuleSetCardsProps {
   onChange(change: (book: RuleSet) => RuleSet): void;
 }
 
-function freeName(book: RuleSet, wanted: string): string {
+function uniqueName(book: RuleSet, requested: string): string {
   const names = new Set(book.rules.map((rule) => rule.name));
-  let name = wanted;
-  for (let n = 2; names.has(name); n++) name = `${wanted} ${n}`;
+  let name = requested;
+  for (let n = 2; names.has(name); n++) name = `${requested} ${n}`;
   return name;
 }
 
@@ -60,14 +65,14 @@ const newRule = (name: string): Rule => ({
 });
 
 /** What a tool of the card at `index` makes of the rules. */
-function toolUsed(book: RuleSet, tool: RuleTool, index: number): Rule[] {
+function applyTool(book: RuleSet, tool: RuleTool, index: number): Rule[] {
   const { rules } = book;
   const rule = rules[index]!;
   const without = rules.toSpliced(index, 1);
   if (tool === 'up') return without.toSpliced(index - 1, 0, rule);
   if (tool === 'down') return without.toSpliced(index + 1, 0, rule);
   if (tool === 'remove') return without;
-  return rules.toSpliced(index + 1, 0, { ...structuredClone(rule), name: freeName(book, rule.name) });
+  return rules.toSpliced(index + 1, 0, { ...structuredClone(rule), name: uniqueName(book, rule.name) });
 }
 
 /** The focus moves with a rule, so that the same key moves it further. At the end of the list it is on *Edit*. */
@@ -86,7 +91,7 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
   const use = useCallback(
     (tool: RuleTool, index: number): void => {
       flushSync(() => {
-        if (tool !== 'edit') onChange((now) => ({ ...now, rules: toolUsed(now, tool, index) }));
+        if (tool !== 'edit') onChange((now) => ({ ...now, rules: applyTool(now, tool, index) }));
         setOpen(tool === 'edit' ? index : tool === 'copy' ? index + 1 : null);
       });
       if (tool === 'up' || tool === 'down')
@@ -102,7 +107,7 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
     <AddButton
       variant="default"
       onClick={() => {
-        const rule = newRule(freeName(book, t('rules.newName')));
+        const rule = newRule(uniqueName(book, t('rules.newName')));
         onChange((now) => ({ ...now, rules: now.rules.toSpliced(index, 0, rule) }));
         setOpen(index);
       }}
@@ -142,10 +147,10 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
         {addAt(rules.length, t('rules.add'))}
         {addAt(0, t('rules.addFirst'))}
       </Group>
-      <MeetingOffer
+      <MeetingRuleSuggestion
         book={book}
         onAdd={(rule) => {
-          const named = { ...rule, name: freeName(book, rule.name) };
+          const named = { ...rule, name: uniqueName(book, rule.name) };
           onChange((now) => ({ ...now, rules: [named, ...now.rules] }));
           setOpen(null); // The places of the others have changed.
         }}
@@ -170,8 +175,8 @@ export function RuleSetCards({ book, problems, onChange }: RuleSetCardsProps) {
       />
       <RuleSetSwitch texts="autocrypt" isOn={book.autocrypt ?? true} onChange={set('autocrypt')} />
       <RuleSetSwitch texts="detachKeys" isOn={book.detachKeys ?? false} onChange={set('detachKeys')} />
-      <MeetingChoice form={book.meetingRequests ?? 'encrypted'} onChange={set('meetingRequests')} />
-      <WinmailChoice chosen={book.unpackWinmail} onChange={set('unpackWinmail')} />
+      <MeetingRequestsOption form={book.meetingRequests ?? 'encrypted'} onChange={set('meetingRequests')} />
+      <WinmailOption chosen={book.unpackWinmail} onChange={set('unpackWinmail')} />
       <WeakCiphersEditor ciphers={book.weakCiphers ?? []} onChange={set('weakCiphers')} />
     </Stack>
   );
@@ -244,7 +249,7 @@ function protectsRequests({ rules, meetingRequests }: RuleSet): boolean {
 }
 
 /** Offers the rule that lets meeting requests leave as they are, with the reason, while no rule asks for them. */
-function MeetingOffer({ book, onAdd }: { book: RuleSet; onAdd(rule: Rule): void }) {
+function MeetingRuleSuggestion({ book, onAdd }: { book: RuleSet; onAdd(rule: Rule): void }) {
   const { t } = useTranslation();
   if (!protectsRequests(book)) return null;
   return (

@@ -29,13 +29,13 @@ export function RuleSetSwitch({ texts, isOn, onChange }: RuleSetSwitchProps) {
 type MeetingForm = NonNullable<RuleSet['meetingRequests']>;
 const FORMS: readonly MeetingForm[] = ['encrypted', 'signed', 'untouched'];
 
-interface MeetingChoiceProps {
+interface MeetingRequestsOptionProps {
   readonly form: MeetingForm;
   onChange(form: MeetingForm): void;
 }
 
 /** What is left of the rules' protection for meeting requests: one choice for all rules. */
-export function MeetingChoice({ form, onChange }: MeetingChoiceProps) {
+export function MeetingRequestsOption({ form, onChange }: MeetingRequestsOptionProps) {
   const { t } = useTranslation();
   return (
     <Card title={t('meetingRequests.title')}>
@@ -52,13 +52,13 @@ export function MeetingChoice({ form, onChange }: MeetingChoiceProps) {
 
 type Chosen = RuleSet['unpackWinmail'];
 
-interface WinmailChoiceProps {
+interface WinmailOptionProps {
   readonly chosen: Chosen;
   onChange(chosen: Chosen): void;
 }
 
 /** What becomes of Outlook's `winmail.dat`, for all mails. */
-export function WinmailChoice({ chosen, onChange }: WinmailChoiceProps) {
+export function WinmailOption({ chosen, onChange }: WinmailOptionProps) {
   const { t } = useTranslation();
   return (
     <Surface title={t('unpackWinmail.title')}>

@@ -30,7 +30,7 @@ export function AlertHistory() {
     { label: t('alarms.column.code'), value: (row: PastAlert) => row.code, filter: true },
     { label: t('alarms.column.what'), value: (row: PastAlert) => alarmWords(row, t).what },
   ];
-  const line = (row: PastAlert) => {
+  const renderRow = (row: PastAlert) => {
     const { what, todo } = alarmWords(row, t);
     const times = [row.sinceMs, row.endedAtMs].flatMap((atMs) => (atMs === null ? [] : formatDateTime(atMs)));
     return (
@@ -56,7 +56,7 @@ export function AlertHistory() {
   return (
     <Surface title={t('alarms.history')} flush>
       <QueryResult query={query}>
-        {(rows) => <RowList name={t('alarms.history')} {...{ rows, columns, line, empty }} />}
+        {(rows) => <RowList name={t('alarms.history')} {...{ rows, columns, renderRow, empty }} />}
       </QueryResult>
     </Surface>
   );

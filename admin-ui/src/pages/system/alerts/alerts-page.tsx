@@ -1,4 +1,4 @@
-/** Who is told of alarms, and the alarms that this gateway has had. */
+/** Alert channels, and this gateway's alert history. */
 import { Stack } from '@mantine/core';
 import { IconBell } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -36,7 +36,7 @@ export function AlertsPage() {
     { label: t('alarms.field.kind'), value: ({ kind }: Channel) => t(`alarms.kind.${kind}`), filter: true },
     { label: t('alarms.field.target'), value: ({ target }: Channel) => target },
   ];
-  const line = (one: Channel) => (
+  const renderRow = (one: Channel) => (
     <ChannelItem
       key={one.name}
       channel={one}
@@ -56,7 +56,7 @@ export function AlertsPage() {
       <Stack gap="lg">
         <Surface title={t('alarms.channels')} flush>
           <QueryResult query={query}>
-            {(rows) => <RowList name={t('alarms.channels')} {...{ rows, columns, line, empty }} />}
+            {(rows) => <RowList name={t('alarms.channels')} {...{ rows, columns, renderRow, empty }} />}
           </QueryResult>
         </Surface>
         {can('alarms.history') && <AlertHistory />}

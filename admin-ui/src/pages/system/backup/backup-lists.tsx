@@ -27,7 +27,7 @@ const sizeOf = ({ end }: BackupRun): number | null => (end && 'sizeBytes' in end
 export function RunList({ runs }: { runs: readonly BackupRun[] }) {
   const { t } = useTranslation();
   const wordOf = (run: BackupRun): string => t(`backup.outcome.${outcomeOf(run)}`);
-  const line = (run: BackupRun) => {
+  const renderRow = (run: BackupRun) => {
     const size = sizeOf(run);
     const facts = [formatDateTime(run.begunAt), run.gateway, size && formatBytes(size)];
     return (
@@ -52,7 +52,7 @@ export function RunList({ runs }: { runs: readonly BackupRun[] }) {
           { label: t('backup.column.size'), value: sizeOf },
           { label: t('backup.column.file'), value: (run) => run.name },
         ]}
-        line={line}
+        renderRow={renderRow}
       />
     </Surface>
   );
@@ -68,7 +68,7 @@ export function StoredList() {
     retry: false,
     gcTime: 0,
   });
-  const look = (
+  const loadButton = (
     <RowButton loading={query.isFetching} onClick={() => query.refetch()}>
       {t('backup.stored.look')}
     </RowButton>
@@ -79,7 +79,7 @@ export function StoredList() {
     </Hint>
   );
   return (
-    <Surface title={t('backup.stored.title')} aside={look} flush>
+    <Surface title={t('backup.stored.title')} aside={loadButton} flush>
       <ErrorNotice error={query.error} />
       <RowList
         name={t('backup.stored.title')}
@@ -89,7 +89,7 @@ export function StoredList() {
           { label: t('backup.column.begun'), value: (file) => file.madeAtMs, isTime: true },
           { label: t('backup.column.size'), value: (file) => file.sizeBytes },
         ]}
-        line={({ name, sizeBytes }) => (
+        renderRow={({ name, sizeBytes }) => (
           <BodyText key={name} className="sg-row sg-long">
             {name} · {formatBytes(sizeBytes)}
           </BodyText>

@@ -95,7 +95,7 @@ export function PlanDialog({ plan, onClose }: DialogProps) {
 
 function KeyFields({ form }: FieldsProps) {
   const { t } = useTranslation();
-  const made = useMutation({
+  const created = useMutation({
     async mutationFn() {
       const { publicKey, file } = await newAgeKey();
       saveFile({
@@ -119,10 +119,10 @@ function KeyFields({ form }: FieldsProps) {
         required
       />
       <Group>
-        <RowButton onClick={() => made.mutate()}>{t('backup.makeKey')}</RowButton>
+        <RowButton onClick={() => created.mutate()}>{t('backup.makeKey')}</RowButton>
       </Group>
-      {made.isSuccess && <Notice tone="warn">{t('backup.keyMade')}</Notice>}
-      {made.isError && <Notice tone="bad">{t('backup.noKeyHere')}</Notice>}
+      {created.isSuccess && <Notice tone="warn">{t('backup.keyMade')}</Notice>}
+      {created.isError && <Notice tone="bad">{t('backup.noKeyHere')}</Notice>}
     </>
   );
 }

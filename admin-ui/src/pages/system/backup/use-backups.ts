@@ -7,13 +7,13 @@ export type BackupPlan = NonNullable<BackupState['plan']>;
 export type BackupRun = BackupState['runs'][number];
 
 export const BACKUPS_KEY = ['backups'];
-const RUNNING_MS = 1000;
-const RESTING_MS = 5000; // The plan may begin one.
+const ACTIVE_POLL_MS = 1000;
+const IDLE_POLL_MS = 5000; // The plan may begin one.
 
 export function useBackups() {
   return useQuery({
     queryKey: BACKUPS_KEY,
     queryFn: () => api.backups.state.query(),
-    refetchInterval: ({ state }) => (state.data?.running ? RUNNING_MS : RESTING_MS),
+    refetchInterval: ({ state }) => (state.data?.running ? ACTIVE_POLL_MS : IDLE_POLL_MS),
   });
 }

@@ -8,7 +8,7 @@ import { useForm } from '../../../components/use-form.ts';
 
 type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];
 type ProcessName = Parameters<typeof api.system.restart.mutate>[0]['process'];
-export type MachineAct = { readonly level: RunLevel } | { readonly process: ProcessName } | 'log';
+export type MachineAction = { readonly level: RunLevel } | { readonly process: ProcessName } | 'log';
 
 interface DialogProps {
   readonly gateway: string;
@@ -19,7 +19,7 @@ interface DialogProps {
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'usual'] as const;
 const MINUTES = [10, 30, 120, 1440];
 
-export function MachineDialog({ act, ...props }: DialogProps & { readonly act: MachineAct }) {
+export function MachineDialog({ act, ...props }: DialogProps & { readonly act: MachineAction }) {
   const { t } = useTranslation();
   const { gateway, ...ends } = props;
   if (act === 'log') return <LogLevelDialog {...props} />;

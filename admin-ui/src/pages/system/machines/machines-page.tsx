@@ -13,7 +13,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { SystemTabs } from '../system-tabs.tsx';
-import { type MachineAct, MachineDialog } from './machine-dialog.tsx';
+import { type MachineAction, MachineDialog } from './machine-dialog.tsx';
 
 const POLL_MS = 3000; // Who drains a gateway watches its mails go.
 
@@ -47,7 +47,7 @@ const LEVELS = ['running', 'draining', 'stopped'] as const;
 function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [act, setAct] = useState<MachineAct | null>(null);
+  const [act, setAct] = useState<MachineAction | null>(null);
   const { name, isThis, state } = row;
   const title = isThis ? t('machines.this', { name }) : name;
   if (state === null)
@@ -140,7 +140,7 @@ function Processes({
   onRestart,
 }: {
   state: MachineState;
-  onRestart: ((act: MachineAct) => void) | null;
+  onRestart: ((act: MachineAction) => void) | null;
 }) {
   const { t } = useTranslation();
   return (

@@ -66,7 +66,7 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
   const can = useCan();
   const { server, source, certificate, acme } = row;
   const leftMs = (certificate?.notAfterMs ?? 0) - Date.now();
-  const ways: [CertificateMethod, boolean][] = [
+  const methods: [CertificateMethod, boolean][] = [
     ['upload', can('serverCertificates.upload')],
     ['acme', can('serverCertificates.order')],
     ['own', can('serverCertificates.useOwnAuthority') && row.mayUseOwnAuthority && source !== 'own-ca'],
@@ -101,7 +101,7 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
         </Notice>
       )}
       <Group gap="xs">
-        {ways.flatMap(([method, isOpen]) =>
+        {methods.flatMap(([method, isOpen]) =>
           isOpen ? (
             <SecondaryButton key={method} onClick={() => onMethod(method)}>
               {t(`servers.${method}.action`)}

@@ -53,7 +53,7 @@ function Entries({ state }: { state: SettingsState }) {
     { label: t('settings.value'), value: ({ value }: SettingsEntry) => value },
     { label: t('settings.who'), value: who, filter: true },
   ];
-  const line = (entry: SettingsEntry) => (
+  const renderRow = (entry: SettingsEntry) => (
     <Group key={entry.name} className="sg-row" justify="space-between" align="flex-start" gap="xs">
       <div style={{ minWidth: 0, flex: '1 1 14rem' }}>
         <RowTitle long>{entry.name}</RowTitle>
@@ -83,14 +83,14 @@ function Entries({ state }: { state: SettingsState }) {
       )}
       <LongText>{t('settings.whose', { node, file })}</LongText>
       <Surface flush>
-        <RowList name={t('settings.title')} rows={state.entries} columns={columns} line={line} />
+        <RowList name={t('settings.title')} rows={state.entries} columns={columns} renderRow={renderRow} />
       </Surface>
       {chosen && <EntryDialog entry={chosen} onClose={() => setChosen(null)} />}
     </Stack>
   );
 }
 
-const MOVES_THE_PAGE = ['web.address', 'web.port', 'web.tls'];
+const ADMIN_URL_SETTINGS = ['web.address', 'web.port', 'web.tls'];
 
 /** Changes one entry: the new value, its difference to the present one, and why. */
 function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(): void }) {
@@ -134,7 +134,7 @@ function EntryDialog({ entry, onClose }: { entry: SettingsEntry; onClose(): void
       <ActionButton action={preview}>{t('settings.preview')}</ActionButton>
       {difference?.length === 0 && <Notice tone="calm">{t('settings.same')}</Notice>}
       {difference && <SettingsDifference entries={difference} />}
-      {MOVES_THE_PAGE.includes(entry.name) && <Notice tone="warn">{t('settings.movesPage')}</Notice>}
+      {ADMIN_URL_SETTINGS.includes(entry.name) && <Notice tone="warn">{t('settings.movesPage')}</Notice>}
       <BodyText>{t('settings.restarts')}</BodyText>
     </ReasonDialog>
   );

@@ -39,17 +39,17 @@ function StepBody({ step, ...props }: StepProps & { step: Step }) {
 function Steps({ state }: { state: SetupState }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
-  const wanted = route.useSearch().step;
+  const requested = route.useSearch().step;
   const begin = useRef(
     QUESTION_NAMES.find((name) => state.answers[name] === undefined) ?? ('apply' as const),
   ).current;
-  const step = STEPS.find((name) => name === wanted) ?? begin;
+  const step = STEPS.find((name) => name === requested) ?? begin;
   const number = STEPS.indexOf(step) + 1;
   const go = (to: Step | undefined): void => void navigate({ search: { step: to } });
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
-    if (wanted !== undefined) heading.current?.focus();
-  }, [wanted]);
+    if (requested !== undefined) heading.current?.focus();
+  }, [requested]);
   const isAnswered = (name: Step): boolean =>
     QUESTION_NAMES.some((one) => one === name && state.answers[one]);
   return (
@@ -82,7 +82,7 @@ function Steps({ state }: { state: SetupState }) {
   );
 }
 
-function OtherSide({ state: { tryOut, answers, lines, inside } }: { state: SetupState }) {
+function MailServerSetup({ state: { tryOut, answers, lines, inside } }: { state: SetupState }) {
   const { t } = useTranslation();
   const { mailServer } = answers;
   if (tryOut) return <Notice tone="warn">{t('setup.connect.tryOut')}</Notice>;
@@ -114,7 +114,7 @@ function ConnectStep({ state, onNext }: StepProps) {
   const { t } = useTranslation();
   return (
     <Stack className="sg-long">
-      <OtherSide state={state} />
+      <MailServerSetup state={state} />
       <TextLink to="/certificates/import">
         {t(state.answers.authority?.kind === 'import' ? 'setup.connect.importOwn' : 'setup.connect.import')}
       </TextLink>

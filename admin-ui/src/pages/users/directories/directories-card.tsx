@@ -17,7 +17,7 @@ import { DirectoryDialog } from './directory-dialog.tsx';
 import { DirectoryItem, stateOf } from './directory-row.tsx';
 import { newDirectory } from './new-directory.ts';
 import { OneTimeImportDialog } from './one-time-import-dialog.tsx';
-import { DifferenceDialog } from './sync-dialog.tsx';
+import { SyncDialog } from './sync-dialog.tsx';
 
 export function DirectoriesCard() {
   const { t } = useTranslation();
@@ -46,7 +46,7 @@ export function DirectoriesCard() {
               },
               { label: t('list.time'), value: (row) => row.readAtMs, isTime: true },
             ]}
-            line={(row) => (
+            renderRow={(row) => (
               <DirectoryItem
                 key={row.settings.name}
                 row={row}
@@ -83,7 +83,7 @@ export function DirectoriesCard() {
         />
       )}
       {isOnce && <OneTimeImportDialog onClose={() => setOnce(false)} />}
-      {previewing !== null && <DifferenceDialog name={previewing} onClose={() => setPreviewing(null)} />}
+      {previewing !== null && <SyncDialog name={previewing} onClose={() => setPreviewing(null)} />}
       <ReasonDialog
         opened={removing !== null}
         title={t('directories.removeTitle')}

@@ -28,7 +28,7 @@ export function DirectoryItem({ row, onPreview, onChange, onRemove }: DirectoryI
   const can = useCan();
   const { settings, condition, readAtMs, seats } = row;
   const state = stateOf(row);
-  const look = state === 'new' ? 'first' : state === 'halted' ? 'letThrough' : 'sync';
+  const syncLabel = state === 'new' ? 'first' : state === 'halted' ? 'letThrough' : 'sync';
   const { name } = settings;
   return (
     <section aria-label={name} className="sg-long">
@@ -73,7 +73,7 @@ export function DirectoryItem({ row, onPreview, onChange, onRemove }: DirectoryI
               variant={state === 'silent' || state === 'well' ? 'default' : 'filled'}
               onClick={onPreview}
             >
-              {t(`directories.look.${look}`)}
+              {t(`directories.look.${syncLabel}`)}
             </Button>
           )}
           {can('directories.set') && (

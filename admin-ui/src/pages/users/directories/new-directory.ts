@@ -20,7 +20,7 @@ const NEW_DIRECTORY: DirectorySettings = {
   publishes: 'no',
   lookup: null,
   vanishPercentMax: 10,
-  patienceHours: 72,
+  patienceHours: 72, // legacy name
 };
 
 /** People write the name of a server alone; the password must not cross the network in clear. */

@@ -13,8 +13,8 @@ import { SampleList } from './import-preview.tsx';
 import { isServer, newDirectory } from './new-directory.ts';
 import { Published } from './sync-dialog.tsx';
 
-const AIMS = ['people', 'groups', 'certificates', 'outlook'] as const;
-type Aim = (typeof AIMS)[number];
+const PURPOSES = ['people', 'groups', 'certificates', 'outlook'] as const;
+type Purpose = (typeof PURPOSES)[number];
 type CertificatesRequest = Parameters<typeof api.directory.certificates.mutate>[0];
 type Preview = Awaited<ReturnType<typeof api.directory.certificates.mutate>>;
 
@@ -23,21 +23,21 @@ export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
   const form = useForm(newDirectory([]));
   const draft = form.values;
   const [result, setResult] = useState<Awaited<ReturnType<typeof lookUp>>>();
-  const [aim, setAim] = useState<Aim>('people');
+  const [purpose, setPurpose] = useState<Purpose>('people');
   const { servers, startTls, authority, user, base, columns, follow } = draft;
   async function lookUp() {
-    const filter = aim === 'groups' ? draft.groupsFilter : draft.peopleFilter;
+    const filter = purpose === 'groups' ? draft.groupsFilter : draft.peopleFilter;
     const where = { server: servers[0] ?? '', startTls, authority, user, base, filter };
-    if (aim === 'people' || aim === 'groups') {
-      const request = { ...where, what: aim, columns: [...columns], follow: [...follow] };
+    if (purpose === 'people' || purpose === 'groups') {
+      const request = { ...where, what: purpose, columns: [...columns], follow: [...follow] };
       return { read: { ...(await api.directory.read.mutate(request)), columns: request.columns } };
     }
-    const request = { ...where, alsoSmime: aim === 'outlook' };
+    const request = { ...where, alsoSmime: purpose === 'outlook' };
     return { write: { request, preview: await api.directory.certificates.mutate(request) } };
   }
   if (result?.read) return <ImportListDialog read={result.read} onClose={onClose} />;
   if (result?.write) return <WriteDialog {...result.write} onClose={onClose} />;
-  const step: StepProps = { form, isNew: true, found: null, once: aim };
+  const step: StepProps = { form, isNew: true, found: null, once: purpose };
   return (
     <FormDialog
       title={t('once.title')}
@@ -48,11 +48,13 @@ export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
       onClose={onClose}
       onSubmit={() => lookUp().then(setResult)}
     >
-      <RadioGroupField<Aim>
+      <RadioGroupField<Purpose>
         label={t('list.what')}
-        value={aim}
-        choices={Object.fromEntries(AIMS.map((one) => [one, t(`once.${one}`)])) as Record<Aim, string>}
-        onChange={setAim}
+        value={purpose}
+        choices={
+          Object.fromEntries(PURPOSES.map((one) => [one, t(`once.${one}`)])) as Record<Purpose, string>
+        }
+        onChange={setPurpose}
       />
       <ServerStep {...step} />
       <BindStep {...step} />

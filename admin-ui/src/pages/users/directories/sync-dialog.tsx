@@ -13,7 +13,7 @@ import { describeHalt } from './directory-row.tsx';
 import { ImportPreviewView, SampleList } from './import-preview.tsx';
 import { SkippedReferrals } from './test-result.tsx';
 
-export function DifferenceDialog({ name, onClose }: { name: string; onClose(): void }) {
+export function SyncDialog({ name, onClose }: { name: string; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({ confirmed: false });
   const preview = useQuery({
