@@ -1,5 +1,6 @@
 /**
- * Builds the admin page into `dist/`: hashed files, split by page, with a compressed copy beside each.
+ * Builds the admin UI into `dist/`: hashed files, each with compressed copies. Also configures the development server
+ * (`npm run dev`), which serves the UI from source and proxies API calls to a running gateway.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -42,8 +43,12 @@ const GROUPS = [
   { name: 'pages', test: /(?<!\/locale\/[a-z]{2})\.(tsx?|m?js|css)$/ },
 ];
 
+/** The gateway behind the development server. The default is the address that `npm start` listens on. */
+const GATEWAY_URL = process.env.SEALGATE_DEV_GATEWAY ?? 'http://127.0.0.1:8080';
+
 export default defineConfig({
   plugins: [react(), compressedCopies()],
+  server: { proxy: { '^/(trpc|api|log-export)/': { target: GATEWAY_URL, changeOrigin: true } } },
   build: {
     target: 'es2022',
     modulePreload: { polyfill: false },
