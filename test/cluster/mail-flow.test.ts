@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-types.ts';
+import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { comesToRest } from '../support/gateway/disk-changes.ts';
 import { publishRules, selectorsIn } from '../support/gateway/dkim-stage.ts';

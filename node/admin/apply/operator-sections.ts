@@ -1,8 +1,8 @@
 /** Custom roles and operators in the file of `sealgate apply`. */
 import { z } from 'zod';
 import { isRole, ROLES } from '#domain/admin/operators/role.ts';
-import type { OperatorRow } from '#node/admin/features/access/operators/operators-types.ts';
-import type { OwnRoleRow } from '#node/admin/features/access/roles/roles-types.ts';
+import type { OperatorRow } from '#node/admin/features/access/operators/operators-service.ts';
+import type { OwnRoleRow } from '#node/admin/features/access/roles/roles-service.ts';
 import { difference } from './difference.ts';
 import { knownOrganisation } from './domain-sections.ts';
 import {

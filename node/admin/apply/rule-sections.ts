@@ -4,7 +4,7 @@ import { readConnectionRules } from '#domain/mail/connection-rules/connection-ru
 import { coverageGaps, gapWords } from '#domain/policy/coverage.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
-import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-types.ts';
+import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import type {
   ConnectionRulesChangeResult,
   ConnectionRulesState,

@@ -13,7 +13,7 @@ import { type WebmailPolicy, webmailPolicySchema } from '#domain/partners/webmai
 import type { CertificateProfile } from '#domain/pki/certificates/certificate-profile.ts';
 import type { Seats } from '#domain/users/seats.ts';
 import type { ConnectionRulesState } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
-import type { ProfileRow } from '#node/admin/features/pki/authorities/issuance-types.ts';
+import type { ProfileRow } from '#node/admin/features/pki/authorities/issuance-service.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { difference, overlaid } from './difference.ts';

@@ -1,6 +1,6 @@
 /** `sealgate approvals …`: what waits for the consent of a second operator, and for what it is demanded. */
 import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
-import type { ApprovalRow, ConsentPolicy } from '#node/admin/features/access/approvals/approvals-types.ts';
+import type { ApprovalRow, ConsentPolicy } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { type Command, needed, table, timeText, UsageError } from './command.ts';
 
 const SHORT_ID_CHARS = 8;

@@ -1,5 +1,5 @@
 /** `sealgate audit stamps`: time stamps of the log. */
-import type { CheckpointStampsState } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-router.ts';
+import type { CheckpointStampsState } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import { type Command, counted, needed, timeText, typedNumber, UsageError } from './command.ts';
 
 const stamps: Command = {

@@ -1,7 +1,7 @@
 /** `sealgate cloud …`: mail servers in clouds, their certificates and secret words. The way to connect one: cloud-guide-commands.ts. */
 import { WORD_USES } from '#domain/mail/cloud/cloud-server.ts';
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
-import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-types.ts';
+import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-service.ts';
 import { readPasswordFile, readPemFile } from '#node/platform/config/read-text-file.ts';
 import { type AdminClient, CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';

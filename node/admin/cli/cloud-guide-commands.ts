@@ -2,8 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import type { AnswerHint } from '#domain/mail/cloud-setup/answer-hints.ts';
 import type { GoogleStep } from '#domain/mail/cloud-setup/google-steps.ts';
-import type { CloudGuide, CloudScript } from '#node/admin/features/mail/cloud/cloud-guide-types.ts';
-import type { BounceAnswer, CloudServerRow } from '#node/admin/features/mail/cloud/cloud-types.ts';
+import type { CloudGuide, CloudScript } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
+import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-service.ts';
+import type { BounceAnswer } from '#node/admin/features/mail/cloud/cloud-tests.ts';
 import type { TestFinding, TestState } from '#node/admin/features/mail/cloud/test-message.ts';
 import { cloudServer } from './cloud-commands.ts';
 import { type Command, outFile, printable, UsageError } from './command.ts';

@@ -1,5 +1,6 @@
 /** `sealgate people deputy …`: who reads the mail of an absent colleague, and for how long. */
-import type { DeputyRow } from '#node/admin/features/users/users/delegates-types.ts';
+
+import type { DeputyRow } from '#node/admin/features/users/users/delegates-service.ts';
 import { type Command, needed, table, timeText, UsageError } from './command.ts';
 
 const DAY = /^(\d{4})-(\d{2})-(\d{2})$/;

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
 import type { DeviceSettings } from '#domain/mail/devices/device-settings.ts';
-import type { DevicesState, NewIdentity } from '#node/admin/features/mail/devices/devices-types.ts';
+import type { DevicesState, NewIdentity } from '#node/admin/features/mail/devices/devices-service.ts';
 import {
   type Command,
   type CommandContext,

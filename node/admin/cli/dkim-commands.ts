@@ -1,5 +1,6 @@
 /** `sealgate dkim …`: keys by which mail domains sign what leaves, and the checks of mail from outside. */
-import type { DkimKeysRow, DkimState, FoundRecord } from '#node/admin/features/mail/dkim/dkim-types.ts';
+
+import type { DkimKeysRow, DkimState, FoundRecord } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
 
 function domainIn({ words: [domain] }: CommandContext): string {

@@ -1,5 +1,6 @@
 /** `sealgate domains …-keys`: the keys of whole mail domains, and of the company. */
-import type { SharedKeys } from '#node/admin/features/pki/domain-keys/domain-keys-types.ts';
+
+import type { SharedKeys } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
 
 function domainOf({ words }: CommandContext): string {

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { CONSEQUENCES, goesLine, remainsLine } from '#domain/users/erasure/statement.ts';
 import { type ProvenErasure, readErasureProof } from '#node/admin/audit/erasure-proof.ts';
-import type { ErasurePreview, ErasureRow } from '#node/admin/features/users/erasure/erasure-types.ts';
+import type { ErasurePreview, ErasureRow } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { signerLines } from './audit-commands.ts';
 import { withLedger } from './audit-history.ts';
 import {

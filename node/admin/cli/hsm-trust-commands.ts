@@ -1,7 +1,7 @@
 /** `sealgate hsm key`, `hsm trust`, `hsm trusted`, `hsm distrust`: which other tokens this one gives its sealing keys to. */
 import { createPublicKey } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { AddonError, ensureAddon } from '#node/pki/hsm/addon.ts';
 import { keyFingerprint, typedFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';

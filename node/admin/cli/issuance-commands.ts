@@ -1,6 +1,6 @@
 /** `sealgate profiles …` and `sealgate reissue …`: how people's certificates are issued, and many issued anew. */
 import type { CertificateProfile } from '#domain/pki/certificates/certificate-profile.ts';
-import type { ProfileRow, ReissueProgress } from '#node/admin/features/pki/authorities/issuance-types.ts';
+import type { ProfileRow, ReissueProgress } from '#node/admin/features/pki/authorities/issuance-service.ts';
 import {
   type Command,
   type CommandContext,

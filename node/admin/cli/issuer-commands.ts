@@ -1,6 +1,6 @@
 /** `sealgate authorities connect …` and `sealgate keys request`: certificates of our people from authorities of others. */
 import { writeFileSync } from 'node:fs';
-import type { IssuerOutcome, IssuerRow } from '#node/admin/features/pki/authorities/issuers-types.ts';
+import type { IssuerOutcome, IssuerRow } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import { readAuthorityFile, readPasswordFile, readPemFile } from '#node/platform/config/read-text-file.ts';
 import {
   type Command,

@@ -1,6 +1,6 @@
 /** `sealgate hsm move-in`, `hsm move-out`: the cluster key into the security modules of the gateways, and back. */
 import { stderr, stdin } from 'node:process';
-import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { type Command, UsageError } from './command.ts';
 import { isConfirmed } from './is-confirmed.ts';
 

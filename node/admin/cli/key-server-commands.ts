@@ -3,7 +3,10 @@
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { KeySearch, KeySource } from '#domain/pki/partners/key-search.ts';
 import type { ImportEntry, ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { KeySearchState, SourceFindings } from '#node/admin/features/pki/key-search/key-search-types.ts';
+import type {
+  KeySearchState,
+  SourceFindings,
+} from '#node/admin/features/pki/key-search/key-search-service.ts';
 import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { MailFlow } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
-import type { ChannelRow, PastAlarm } from '#node/admin/features/monitoring/alerts/alerts-types.ts';
+import type { ChannelRow, PastAlarm } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import {
   type Command,

@@ -1,6 +1,6 @@
 /** `sealgate network …`: this machine's network, seen and changed on trial. */
 
-import type { NetworkView } from '#node/admin/features/system/network/network-types.ts';
+import type { NetworkView } from '#node/admin/features/system/network/network-service.ts';
 import type { LinkSettings } from '#node/host/network/network-change.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, type CommandContext, needed, timeText, UsageError } from './command.ts';

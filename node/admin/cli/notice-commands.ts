@@ -1,7 +1,7 @@
 /** `sealgate notices …` and `sealgate pdf preview`: the texts that the gateway writes to people, and how they look. */
 import { writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
-import type { NoticesService } from '#node/admin/features/policy/notices/notices-types.ts';
+import type { NoticesService } from '#node/admin/features/policy/notices/notices-service.ts';
 import type { TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 import { type Command, type CommandContext, needed, outFile, UsageError } from './command.ts';
 import { fileOf } from './pdf-commands.ts';

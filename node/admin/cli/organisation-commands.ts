@@ -1,5 +1,6 @@
 /** `sealgate organisations …`: the companies that share this cluster, and what is whose. */
-import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-types.ts';
+
+import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import type { AdminClient } from './admin-client.ts';
 import { type Command, type CommandContext, needed, table, UsageError } from './command.ts';
 

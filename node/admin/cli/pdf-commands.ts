@@ -6,7 +6,7 @@ import type {
   PdfPairDetail,
   PdfPairRow,
   PdfStatistics,
-} from '#node/admin/features/partners/pdf/pdf-types.ts';
+} from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readWrittenText } from '#node/platform/config/written-text.ts';
 import { CommandFailed } from './admin-client.ts';

@@ -1,5 +1,6 @@
 /** `sealgate people …`, `sealgate domains …`, `sealgate operators …`: who is ours, and who runs the gateway. */
-import type { OperatorRow } from '#node/admin/features/access/operators/operators-types.ts';
+
+import type { OperatorRow } from '#node/admin/features/access/operators/operators-service.ts';
 import type { MailDomainRow, PersonRow } from '#node/admin/features/users/users/users-types.ts';
 import { type Command, type CommandContext, needed, table, timeText, UsageError } from './command.ts';
 import { longList, pagedRows, shownOf } from './list-options.ts';

@@ -1,6 +1,6 @@
 /** `sealgate roles …`: roles that the company makes itself, and which roles an operator has. */
 import { isRole } from '#domain/admin/operators/role.ts';
-import type { OwnRoleRow } from '#node/admin/features/access/roles/roles-types.ts';
+import type { OwnRoleRow } from '#node/admin/features/access/roles/roles-service.ts';
 import type { Permission } from '#node/admin/server/api/access-rules.ts';
 import { type Command, type CommandContext, needed, table, UsageError } from './command.ts';
 

@@ -1,7 +1,7 @@
 /** Commands about how operators sign in: policy, identity provider, lost factors, sessions, the break-glass account. */
 import type { SignInPolicy } from '#domain/admin/operators/sign-in-settings.ts';
 import type { SessionRow } from '#node/admin/features/access/operators/sessions.ts';
-import type { SignInState } from '#node/admin/features/access/operators/sign-in-types.ts';
+import type { SignInState } from '#node/admin/features/access/operators/sign-in-service.ts';
 import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import {
   type Command,

@@ -1,7 +1,7 @@
 /** `sealgate status`: what runs, what waits, what is wrong and what to do. */
 
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { CommandFailed } from './admin-client.ts';
 import { type Command, table } from './command.ts';

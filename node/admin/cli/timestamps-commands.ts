@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type {
   TimeStampServerRow,
   TimeStampTrial,
-} from '#node/admin/features/pki/time-stamps/time-stamps-types.ts';
+} from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import {
   type Command,

@@ -1,5 +1,6 @@
 /** `sealgate try-out …`: the mails that left a gateway in try-out, and its demonstration partner. */
-import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-types.ts';
+
+import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import { type Command, type CommandContext, printable, table, timeText, UsageError } from './command.ts';
 
 function idOf({ words: [id] }: CommandContext): string {

@@ -8,7 +8,7 @@ import type {
   UpgradePlan,
   UpgradeRow,
   UpgradeStatus,
-} from '#node/admin/features/system/upgrade/upgrade-types.ts';
+} from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { CommandFailed } from './admin-client.ts';
 import {

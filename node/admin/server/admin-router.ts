@@ -1,6 +1,4 @@
-/**
- * The router of the management: one name for each topic. The page and the command line import its type, nothing else.
- */
+/** The root router. The admin UI and the CLI import only its type. */
 
 import { approvalsRouter } from '#node/admin/features/access/approvals/approvals-router.ts';
 import { operatorsRouter } from '#node/admin/features/access/operators/operators-router.ts';
@@ -53,6 +51,7 @@ import { usersRouter } from '#node/admin/features/users/users/users-router.ts';
 import { AccessRules, listProcedures, type Procedure } from '#node/admin/server/api/access-rules.ts';
 import { router } from '#node/admin/server/api/trpc.ts';
 import { tokensRouter } from '#node/admin/server/rest/tokens-router.ts';
+import type {} from './services.ts'; // Declares `ctx.services` for programs that import only this file.
 
 export const adminRouter = router({
   session: sessionRouter,
@@ -88,7 +87,7 @@ export const adminRouter = router({
   network: networkRouter,
   system: systemRouter,
   dkim: dkimRouter,
-  door: connectionRulesRouter,
+  door: connectionRulesRouter, // legacy name
   settings: settingsRouter,
   setup: setupRouter,
   operators: operatorsRouter,
@@ -101,7 +100,7 @@ export const adminRouter = router({
   devices: devicesRouter,
   cluster: clusterRouter,
   upgrade: upgradeRouter,
-  keyHome: masterKeyRouter,
+  keyHome: masterKeyRouter, // legacy name
   mailbox: mailboxRouter,
   webmail: webmailRouter,
 });

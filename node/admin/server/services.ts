@@ -1,8 +1,8 @@
 /**
- * Builds the services of the management, one line for each topic.
+ * Builds every feature's service. The type of `ctx.services` is inferred from this file.
  *
- * They are built once for the present, and again over the read models of each past moment that somebody looks at. So making a
- * port starts no timer, opens nothing and writes nothing: what runs by itself is started in `start.ts`.
+ * Services are built once for the present, and again from the read models of each past moment that an operator views. Building
+ * one must therefore start no timer, open nothing and write nothing: background work belongs in jobs.ts.
  */
 
 import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
@@ -21,6 +21,7 @@ import {
 import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
 import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
 import { pastService } from '#node/admin/features/audit/log/past-service.ts';
+import type { PastService } from '#node/admin/features/audit/log/past-types.ts';
 import { logExportService } from '#node/admin/features/audit/log-export/log-download.ts';
 import { cloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
 import { cloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
@@ -32,7 +33,8 @@ import { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { clusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { gatewayQuerier } from '#node/admin/features/mail/messages/query-gateways.ts';
 import { guardedRelease } from '#node/admin/features/mail/queue/guarded-release.ts';
-import { digestService } from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import { type DigestService, digestService } from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { tlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
 import type { AlarmWatch } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
 import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
@@ -94,9 +96,15 @@ import type { validateClient } from '#node/pki/revocation/client.ts';
 import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
 import type { fetchClient } from '#node/platform/fetch/client.ts';
 import type { openJournal } from '#node/storage/trace/journal.ts';
-import { ACCESS_RULES } from './admin-router.ts';
+import type { AccessRules } from './api/access-rules.ts';
 
-/** What the services are made of: one set of read models, one clock, and the clients that the process keeps open. */
+declare module './api/context.ts' {
+  interface AdminServices extends FeatureServices {}
+}
+
+type FeatureServices = ReturnType<typeof featureServices>['services'];
+
+/** One set of read models, one clock, and the clients that the process keeps open. */
 export interface ServerDeps extends ServiceDeps {
   readonly nowMs: () => number;
   readonly alarmWatch: AlarmWatch;
@@ -109,22 +117,30 @@ export interface ServerDeps extends ServiceDeps {
   readonly backups: BackupRunner;
   readonly reader: ReturnType<typeof recordReader>;
   readonly askTraces: ReturnType<typeof gatewayQuerier>;
-  readonly queue: Omit<AdminServices['queue'], keyof ReturnType<typeof digestService>>;
+  readonly queue: Omit<QueueService, keyof DigestService>;
   readonly readings: ReturnType<typeof readings>;
 }
 
-/** The services of the present, which lead to those of the past. */
-export function createServices(deps: ServerDeps): ReturnType<typeof buildServices> {
+/** Builds the services for the present. `services.past` builds those of past moments on demand. */
+export function createServices(deps: ServerDeps, access: AccessRules): ReturnType<typeof buildServices> {
   const past: ReturnType<typeof pastService> = pastService(deps, (models, atMs) =>
-    buildServices(pastDeps(deps, models, atMs), past),
+    buildServices(pastDeps(deps, models, atMs), access, past),
   );
-  const present = buildServices(deps, past);
+  const present = buildServices(deps, access, past);
   return { ...present, stop: () => past.stop().then(present.stop) };
 }
 
-function buildServices(deps: ServerDeps, past: AdminServices['past']) {
-  const { settings, ledger, keys, models, nowMs, cluster, others, fetch, validate } = deps;
-  const { journal, reader, askTraces, queue } = deps;
+function buildServices(deps: ServerDeps, access: AccessRules, past: PastService) {
+  const built = featureServices(deps, access, past);
+  const services: AdminServices = {
+    ...built.services,
+    disclose: (disclosure, by) => recordDisclosure(deps, disclosure, by),
+  };
+  return { ...built, services, within: scopedServices({ services }, deps, deps.askTraces) };
+}
+
+function featureServices(deps: ServerDeps, access: AccessRules, past: PastService) {
+  const { settings, ledger, keys, models, nowMs, fetch, validate, askTraces, queue } = deps;
   const judge = certificateJudge(models, validate, nowMs);
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   const people = askedPeople({ models, fetch, keys, nowMs });
@@ -143,41 +159,40 @@ function buildServices(deps: ServerDeps, past: AdminServices['past']) {
     network: networkAlarms(applianceKeeper()),
     upgrade: upgradeAlarms(models),
   };
-  const status = statusService({ ...deps, cluster }, alarmSources);
+  const status = statusService(deps, alarmSources);
   const upgrading = upgrades(deps, status, installerAt(process.env.SEALGATE_UPGRADE_SOCKET));
-  const services: AdminServices = {
+  const services = {
     status,
     alarms: alertsService(deps),
     certificates: certificatesService({ ...deps, judge, authority }),
     imports: importsService(deps),
-    approvals: approvalsService(deps, ACCESS_RULES),
-    keySearch: keySearchService({ ...deps, fetch }),
+    approvals: approvalsService(deps, access),
+    keySearch: keySearchService(deps),
     authorities: authoritiesService({ ...deps, authority, askGateways: askTraces }),
     issuance: issuanceService(deps),
-    issuers: issuersService({ ...deps, fetch, nowMs }),
+    issuers: issuersService(deps),
     people: usersService(deps),
-    directory: directoryService({ ...deps, fetch, people }),
+    directory: directoryService({ ...deps, people }),
     directories: directoriesService(deps),
-    deputies: delegatesService({ ...deps, nowMs }),
+    deputies: delegatesService(deps),
     erasure: erasureService({ ...deps, authority }),
     logExport: logExportService(ledger, nowMs),
-    disclose: (disclosure, by) => recordDisclosure(deps, disclosure, by),
     checkpointStamps: checkpointStampsService(deps),
     policy: policyService(deps, trials),
-    decisions: decisionsService({ ...deps, ask: askTraces, traces: trace, reader, journal, nowMs }),
+    decisions: decisionsService({ ...deps, ask: askTraces, traces: trace }),
     queue: guardedRelease({ ...queue, ...digestService(deps) }, deps),
-    tlsOut: tlsOutService({ ...deps, fetch }),
-    pdf: pdfService({ ...deps, nowMs }),
+    tlsOut: tlsOutService(deps),
+    pdf: pdfService(deps),
     webmail: webmailService({ ...deps, traces: trace }),
-    notices: noticesService({ ...deps, nowMs }),
+    notices: noticesService(deps),
     domainKeys: domainKeysService({ ...deps, authority }),
-    residentKeys: hsmKeysService({ ...deps, cluster }),
-    timeStamps: timeStampsService({ ...deps, fetch, judge, nowMs }),
-    backups: backupService(deps, () => services.status.status()),
-    system: systemService(deps, { status: () => services.status.status() }),
+    residentKeys: hsmKeysService(deps),
+    timeStamps: timeStampsService({ ...deps, judge }),
+    backups: backupService(deps, () => status.status()),
+    system: systemService(deps, { status: () => status.status() }),
     serverCertificates: serverCertificatesService(deps),
     network: networkService(deps, applianceKeeper()),
-    dkim: dkimService({ ...deps, fetch }),
+    dkim: dkimService(deps),
     connectionRules: connectionRulesService(deps),
     signIn: signInService(withoutWaitingSessions(deps), operatorsService(deps)),
     settings: settingsService(deps, applier),
@@ -196,18 +211,12 @@ function buildServices(deps: ServerDeps, past: AdminServices['past']) {
     cloud,
     cloudGuide: cloudGuideService({ ...deps, traces: trace, wordsOf: (name) => cloud.words({ name }) }),
     devices: devicesService(deps),
-    cluster: clusterService({ ...deps, cluster, others }),
+    cluster: clusterService(deps),
     upgrade: upgrading.service,
-    masterKey: masterKeyService({ ...deps, cluster }),
+    masterKey: masterKeyService(deps),
     mailbox: settings.tryOut ? mailboxService(deps) : null,
   };
-  return {
-    services,
-    trace,
-    upgrading,
-    within: scopedServices({ services }, deps, askTraces),
-    stop: () => trials.stop(),
-  };
+  return { services, trace, upgrading, stop: () => trials.stop() };
 }
 
 /** Sessions that still wait for the log are of the present. */

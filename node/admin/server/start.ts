@@ -37,6 +37,7 @@ import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { ACCESS_RULES } from './admin-router.ts';
 import { adminJobs } from './jobs.ts';
 import { startPublicServer } from './publications.ts';
 import { createServices } from './services.ts';
@@ -86,7 +87,7 @@ export const start: StartProcess = async (context) => {
   const reading = { ...deps, fetch, nowMs, readings: readings(), alarmWatch: watch, backups };
   const outbox = shutdown.add(sessionOutbox(reading, outboxFile(layout)));
   const sources = { ...reading, outbox, cluster, others, validate, journal, reader, askTraces, queue };
-  const { services, trace, upgrading, within } = shutdown.add(createServices(sources));
+  const { services, trace, upgrading, within } = shutdown.add(createServices(sources, ACCESS_RULES));
   shutdown.add(
     await serveTraces(
       layout,

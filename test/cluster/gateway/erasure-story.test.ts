@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { CheckpointStampsState } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-router.ts';
+import type { CheckpointStampsState } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { cli } from '../../support/cluster/run-cluster.ts';

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:f
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-types.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import type { NamedRun } from '#projections/backups.ts';
 import { cli, succeeds } from '../../support/cluster/run-cluster.ts';

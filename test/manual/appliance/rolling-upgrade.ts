@@ -12,7 +12,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
-import type { UpgradeStatus } from '#node/admin/features/system/upgrade/upgrade-types.ts';
+import type { UpgradeStatus } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { buildPackage } from '../../../deploy/debian/build-package.ts';
 import { until } from '../../support/gateway/until.ts';
 import type { MailFlow } from './child-mail-flow.ts';

@@ -42,6 +42,7 @@ function declaredNames(checker: ts.TypeChecker, files: readonly ts.SourceFile[])
     for (const said of file.statements) {
       if (!(ts.isInterfaceDeclaration(said) || ts.isTypeAliasDeclaration(said)) || said.typeParameters)
         continue;
+      if (said.getText().includes(' = Extract<') && !said.modifiers) continue; // Local shorthand for a union member.
       const symbol = checker.getSymbolAtLocation(said.name)!;
       const type = checker.getDeclaredTypeOfSymbol(symbol);
       if (!(type.flags & (Is.Object | Is.UnionOrIntersection)) || type.flags & Is.Boolean) continue;

@@ -1,7 +1,7 @@
 /** An upgrade from the page, in a real browser: its plan, how far it is, a fault, the way on and the way out. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-types.ts';
+import type { UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
 describe('an upgrade on the page of a cluster', () => {

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { IssuerOutcome, IssuerRow } from '#node/admin/features/pki/authorities/issuers-types.ts';
+import type { IssuerOutcome, IssuerRow } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { opensslAuthority } from '../../support/gateway/openssl-authority.ts';

@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-types.ts';
+import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-service.ts';
 import { exchangeTenant, type Tenant } from '../../support/domain/mail/cloud-setup/exchange-tenant.ts';
 import { runPowerShell } from '../../support/domain/mail/cloud-setup/powershell.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { BounceAnswer } from '#node/admin/features/mail/cloud/cloud-types.ts';
+import type { BounceAnswer } from '#node/admin/features/mail/cloud/cloud-tests.ts';
 import type { QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';

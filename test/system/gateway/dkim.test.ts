@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
-import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-types.ts';
+import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { freePort } from '../../support/free-port.ts';
 import {
   type DkimStage,

@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { type ReadyBook, readyBook } from '#domain/policy/ready-books.ts';
 import { type AdminClient, adminClient } from '#node/admin/cli/admin-client.ts';
 import { ended } from '#node/admin/cli/settings-commands.ts';
-import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-types.ts';
+import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { SettingsOutcome, SettingsState } from '#node/admin/features/system/settings/settings-types.ts';
 import type { SetupState } from '#node/admin/features/system/setup/setup-types.ts';

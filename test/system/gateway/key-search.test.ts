@@ -18,7 +18,7 @@ import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { SourceFindings } from '#node/admin/features/pki/key-search/key-search-types.ts';
+import type { SourceFindings } from '#node/admin/features/pki/key-search/key-search-service.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';

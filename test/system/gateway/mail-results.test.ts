@@ -7,7 +7,7 @@ import { execFile } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-types.ts';
+import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { type DkimStage, DOMAIN, dkimStage, publishRules, RULES } from '../../support/gateway/dkim-stage.ts';

@@ -9,7 +9,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import type { NetworkView } from '#node/admin/features/system/network/network-types.ts';
+import type { NetworkView } from '#node/admin/features/system/network/network-service.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { networkKeeper } from '#node/host/network/network-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

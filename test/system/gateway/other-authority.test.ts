@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import type { IssuerOutcome, IssuerRow } from '#node/admin/features/pki/authorities/issuers-types.ts';
+import type { IssuerOutcome, IssuerRow } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

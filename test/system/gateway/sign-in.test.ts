@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
-import type { OperatorRow } from '#node/admin/features/access/operators/operators-types.ts';
+import type { OperatorRow } from '#node/admin/features/access/operators/operators-service.ts';
 import type { SessionRow } from '#node/admin/features/access/operators/sessions.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

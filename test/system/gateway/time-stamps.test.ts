@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { TimeStampTrial } from '#node/admin/features/pki/time-stamps/time-stamps-types.ts';
+import type { TimeStampTrial } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';

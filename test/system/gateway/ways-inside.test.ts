@@ -10,7 +10,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import type { DevicesState } from '#node/admin/features/mail/devices/devices-types.ts';
+import type { DevicesState } from '#node/admin/features/mail/devices/devices-service.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
 import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';

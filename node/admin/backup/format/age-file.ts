@@ -1,6 +1,7 @@
 /** The outside of a backup: gzip, encrypted in the format of age (age-encryption.org/v1) to X25519 keys. Both ways as streams. */
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { ReadableStream as NodeReadableStream } from 'node:stream/web';
 import { constants, createGunzip, createGzip } from 'node:zlib';
 import { BackupError, damagedBackup } from './backup-error.ts';
 
@@ -8,6 +9,10 @@ const MAGIC = Buffer.from('age-encryption.org/v1\n');
 const PIECE_BYTES = 64 * 1024; // As a chunk of age.
 
 const age = () => import('age-encryption');
+
+/** The admin UI type-checks this file with the DOM's `ReadableStream`, which has no `from`. */
+const toWebStream = (source: AsyncIterable<Uint8Array>) =>
+  NodeReadableStream.from(source) as unknown as ReadableStream<Uint8Array>;
 
 export async function newAgeKey(): Promise<{ privateKey: string; publicKey: string }> {
   const { generateX25519Identity, identityToRecipient } = await age();
@@ -41,7 +46,7 @@ export async function* sealed(
   for (const key of publicKeys) encrypter.addRecipient(key);
   // Sealed mails do not shrink at all, and traces do at the lowest level.
   const gzip = createGzip({ level: constants.Z_BEST_SPEED, chunkSize: PIECE_BYTES });
-  const encrypted = await encrypter.encrypt(ReadableStream.from<Uint8Array>(gzip));
+  const encrypted = await encrypter.encrypt(toWebStream(gzip));
   const write = (bytes: Uint8Array): Promise<void> =>
     new Promise((resolve, reject) => gzip.write(bytes, (error) => (error ? reject(error) : resolve())));
   fill(write).then(
@@ -79,7 +84,7 @@ export async function* opened(
     }
   }
   try {
-    const packed = await decrypter.decrypt(ReadableStream.from(watched()));
+    const packed = await decrypter.decrypt(toWebStream(watched()));
     const gunzip = createGunzip({ chunkSize: PIECE_BYTES });
     pipeline(Readable.from(packed, { objectMode: false }), gunzip).catch(() => {}); // `gunzip` throws it below.
     yield* gunzip;

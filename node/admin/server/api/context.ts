@@ -1,9 +1,4 @@
-/**
- * What every procedure of the management finds beside its input.
- *
- * Each topic adds what its procedures ask for (`declare module`, beside them): so a topic can be read, added and removed in
- * its own folder, and the compiler still asks whoever starts the management for all of them.
- */
+/** The context that every procedure receives with its input. */
 
 import type { Disclosure } from '#domain/admin/audit/disclosure.ts';
 import type { Role } from '#domain/admin/operators/role.ts';
@@ -38,6 +33,7 @@ export interface Caller {
   };
 }
 
+/** node/admin/server/services.ts adds the service of each feature. */
 export interface AdminServices {
   /** Records that a secret or an export was disclosed. If it rejects, the response is not sent. */
   readonly disclose: (disclosure: Omit<Disclosure, 'at'>, by: Actor) => Promise<void>;

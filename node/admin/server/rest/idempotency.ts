@@ -17,7 +17,7 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { Problem, problemOf } from './problem.ts';
-import type { KeyedRequest, TokensService } from './tokens-types.ts';
+import type { KeyedRequest } from './tokens-types.ts';
 
 const IN_PROGRESS_MS = 15 * 60_000; // No procedure takes so long: the gateway that began it is gone.
 const SEALED_CHARS_MAX = 32 * 1024; // An event stays for ever.
@@ -30,7 +30,9 @@ const TAG_BYTES = 16;
 
 type Deps = Pick<ServiceDeps, 'ledger' | 'log'> & { readonly nowMs: () => number };
 
-export function idempotent(deps: Deps): TokensService['once'] {
+export function idempotent(
+  deps: Deps,
+): (request: KeyedRequest, run: () => Promise<string>) => Promise<{ json: string; isReplay: boolean }> {
   const { ledger, log, nowMs } = deps;
   const memory = answerMemory();
   const asRefusal = (error: Error): never => {

@@ -14,13 +14,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
-import type { TokenRow, TokensService } from './tokens-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly tokens: TokensService;
-  }
-}
+import type { TokenRow } from './tokens-types.ts';
 
 const DAYS_USUAL = 90;
 const SCOPE_WORDS_MAX = 100; // With more, a topic says it shorter.

@@ -1,12 +1,13 @@
 /** Tokens from the read models; changes by their decider. */
 import { createHash, randomBytes } from 'node:crypto';
 import { apiTokenDecider, apiTokenStream } from '#domain/admin/api-tokens/api-token.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownApiToken } from '#projections/api-tokens.ts';
 import { idempotent } from './idempotency.ts';
-import type { TokenRow, TokensService } from './tokens-types.ts';
+import type { TokenRow } from './tokens-types.ts';
 
 const TOKEN_BYTES = 32;
 const TOKEN_PREFIX = 'sgt_'; // Lets a scanner for secrets find one in a repository.
@@ -14,11 +15,24 @@ const ID_BYTES = 3; // Tell a token from its successor with the same name.
 
 const sha256Of = (token: string): string => createHash('sha256').update(token).digest('hex');
 
-export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number }): TokensService {
+export type TokensService = ReturnType<typeof tokensService>;
+
+export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number }) {
   const { apiTokens } = deps.models;
   return {
-    list: async () => [...apiTokens.all()].reverse().map((token) => rowOf(token, deps.nowMs())),
-    async make({ name, scope, days, organisation }, by) {
+    /** Newest first. */
+    list: async (): Promise<readonly TokenRow[]> =>
+      [...apiTokens.all()].reverse().map((token) => rowOf(token, deps.nowMs())),
+    /** The token is in this answer and nowhere else. */
+    async make(
+      {
+        name,
+        scope,
+        days,
+        organisation,
+      }: { name: string; scope: readonly string[]; days: number; organisation: string | null },
+      by: Actor,
+    ): Promise<{ readonly id: string; readonly token: string; readonly untilMs: number }> {
       const id = `${name}-${randomBytes(ID_BYTES).toString('hex')}`;
       const token = TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url');
       const command = {
@@ -30,15 +44,17 @@ export function tokensService(deps: ServiceDeps & { readonly nowMs: () => number
       if (made.status === 'absent') throw new Error('a token was made and is absent');
       return { id, token, untilMs: made.facts.until };
     },
-    async revoke({ id }, by) {
+    async revoke({ id }: { id: string }, by: Actor) {
       await perform(deps, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken', at: by.atMs }, by);
     },
-    async find(token) {
+    /** In whatever state it is; null: there never was such a token. */
+    async find(token: string): Promise<TokenRow | null> {
       const sha256 = sha256Of(token);
       const known = () => [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
       const found = known() ?? (await waitForCluster(deps).then(known));
       return found ? rowOf(found, deps.nowMs()) : null;
     },
+    /** `run` gives the answer as JSON. */
     once: idempotent(deps),
   };
 }

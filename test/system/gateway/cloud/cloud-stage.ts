@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
-import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-types.ts';
+import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-service.ts';
 import { publishRules } from '../../../support/gateway/dkim-stage.ts';
 import { addOurDomain } from '../../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../../support/gateway/run-gateway.ts';

@@ -4,13 +4,6 @@ import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { ApprovalsService } from './approvals-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly approvals: ApprovalsService;
-  }
-}
 
 const ID_CHARS_MAX = 36; // A UUID, or its beginning.
 

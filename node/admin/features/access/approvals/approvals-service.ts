@@ -4,23 +4,57 @@ import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
 import {
   CHOSEN_ACTS,
+  type ChosenAct,
   CONSENT_POLICY_STREAM,
   consentPolicyDecider,
+  type GuardedAct,
   mayApprove,
 } from '#domain/admin/approvals/approval-policy.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { KnownApproval } from '#projections/approvals.ts';
-import type { ApprovalRow, ApprovalsService } from './approvals-types.ts';
 import { withApproval } from './require-approval.ts';
 
-const PAST_ROWS = 50; // What was decided lately; the log has them all.
+export interface ApprovalRow {
+  readonly id: string;
+  readonly act: GuardedAct;
+  readonly about: Readonly<Record<string, string>>;
+  /** `operator/<id>` */
+  readonly askedBy: string;
+  readonly askedAtMs: number;
+  readonly reason: string;
+  readonly untilMs: number;
+  /** `ended`: its time is over. `approved`: who asked can do it now. */
+  readonly state: 'waiting' | 'approved' | 'declined' | 'used' | 'ended';
+  readonly decision: { readonly by: string; readonly atMs: number; readonly reason: string } | null;
+  /** Of who is looking: whether they may approve it, and whether it is their own. */
+  readonly mayApprove: boolean;
+  readonly isOwn: boolean;
+}
 
-export function approvalsService(
-  deps: ServiceDeps & { readonly nowMs: () => number },
-  access: AccessRules,
-): ApprovalsService {
+export interface ConsentPolicy {
+  readonly demandedFor: readonly ChosenAct[];
+  /** All that it can be demanded for. */
+  readonly acts: readonly ChosenAct[];
+  /** Of each, the operators who may ask for it and approve it; with fewer than two, consent cannot be demanded. */
+  readonly persons: Readonly<Record<string, number>>;
+}
+
+export interface Viewer {
+  readonly actor: string;
+  /** Those that he may do himself. */
+  readonly acts: readonly ChosenAct[];
+  /** Else he sees only the requests that he made or could approve. */
+  readonly seesAll: boolean;
+}
+
+const PAST_ROWS = 50;
+
+export type ApprovalsService = ReturnType<typeof approvalsService>; // What was decided lately; the log has them all.
+
+export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => number }, access: AccessRules) {
   const { approvals, operators, ownRoles } = deps.models;
   const persons = (): Record<string, number> => {
     const all = [...operators.all()]
@@ -33,7 +67,8 @@ export function approvalsService(
     return Object.fromEntries(CHOSEN_ACTS.map((act) => [act, all.filter((item) => item === act).length]));
   };
   return {
-    async list(viewer) {
+    /** Open ones first, then the latest of the others. */
+    async list(viewer: Viewer): Promise<readonly ApprovalRow[]> {
       const nowMs = deps.nowMs();
       const isHis = ({ facts }: KnownApproval): boolean =>
         viewer.seesAll ||
@@ -53,7 +88,10 @@ export function approvalsService(
         };
       });
     },
-    async decide({ id, decision, acts }, by) {
+    async decide(
+      { id, decision, acts }: { id: string; decision: 'approve' | 'decline'; acts: readonly ChosenAct[] },
+      by: Actor,
+    ) {
       const candidates = approvals
         .open(by.atMs)
         .map(({ facts }) => ({ id: facts.approvalId, recipients: [] }));
@@ -62,10 +100,11 @@ export function approvalsService(
       const command = { type, by: by.actor, acts, at: by.atMs };
       await perform(deps, approvalDecider, approvalStream(resolved.id), command, by);
     },
-    async policy() {
+    async policy(): Promise<ConsentPolicy> {
       return { demandedFor: approvals.demandedFor, acts: CHOSEN_ACTS, persons: persons() };
     },
-    async setPolicy({ acts }, by) {
+    /** To demand less needs consent itself, but for the command line on the machine, where every key is within reach. */
+    async setPolicy({ acts }: { acts: readonly ChosenAct[] }, by: Actor) {
       await awaitReadModels(deps); // What another gateway recorded just now counts.
       const counts = persons();
       const fewest = Math.min(

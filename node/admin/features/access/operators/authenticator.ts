@@ -15,7 +15,7 @@ import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
 import { claimOfPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
 import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
 import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
-import type { OperatorsService } from './operators-types.ts';
+import type { OperatorsService } from './operators-service.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
 import { openSecret, openTicket } from './sealed-values.ts';
 import { type Account, digestOf } from './sessions.ts';

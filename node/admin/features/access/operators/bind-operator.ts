@@ -5,7 +5,7 @@ import { isRole } from '#domain/admin/operators/role.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type Person, valuesOf } from './oidc-client.ts';
-import type { OperatorsService } from './operators-types.ts';
+import type { OperatorsService } from './operators-service.ts';
 import { hashPassword } from './password.ts';
 import type { Account } from './sessions.ts';
 import { record, type SignInDeps, selfActor } from './sign-in-deps.ts';

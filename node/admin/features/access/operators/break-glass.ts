@@ -7,7 +7,7 @@ import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-s
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
 import { bind } from './bind-operator.ts';
-import type { OperatorsService } from './operators-types.ts';
+import type { OperatorsService } from './operators-service.ts';
 import { hashPassword, readablePassword } from './password.ts';
 import { knownSessions, rowOf, type SessionDeps, type SessionRow } from './sessions.ts';
 import { attempt, record } from './sign-in-deps.ts';

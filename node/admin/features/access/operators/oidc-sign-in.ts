@@ -7,7 +7,7 @@ import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
 import { type Found, operatorFor } from './bind-operator.ts';
 import { authorizationUrl, discover, personOf, problemOf } from './oidc-client.ts';
-import type { OperatorsService } from './operators-types.ts';
+import type { OperatorsService } from './operators-service.ts';
 import { openTicket, sealTicket } from './sealed-values.ts';
 import type { Account } from './sessions.ts';
 import type { SignInDeps } from './sign-in-deps.ts';

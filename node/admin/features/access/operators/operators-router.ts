@@ -12,14 +12,7 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { OperatorsService } from './operators-types.ts';
 import { hashPassword, readablePassword } from './password.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly operators: OperatorsService;
-  }
-}
 
 const id = z
   .string()

@@ -1,13 +1,32 @@
 /** Operators of the management; the password hash leaves here only for the sign-in. */
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
-import { ROLES } from '#domain/admin/operators/role.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { ROLES, type Role } from '#domain/admin/operators/role.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownOperator } from '#projections/operators.ts';
-import type { OperatorRow, OperatorsService } from './operators-types.ts';
 
-export function operatorsService(deps: ServiceDeps): OperatorsService {
+export interface OperatorRow {
+  /** The name to sign in with; part of the stream's name. */
+  readonly id: string;
+  /** For display. */
+  readonly name: string;
+  readonly roles: readonly Role[];
+  /** Custom roles, and the permissions of all of them; absent: none. */
+  readonly ownRoles?: readonly string[] | undefined;
+  readonly permissions?: readonly string[];
+  /** The one whose mail, people and rules he sees; null: all, and the gateway itself. */
+  readonly organisation: string | null;
+  readonly enabled: boolean;
+  /** The password was made by the machine: the next sign-in sets another before anything else. */
+  readonly mustChange: boolean;
+}
+
+// ── Mailbox of the try-out ──────────────────────────────────────────────────────────────────────────────────────────
+
+export type OperatorsService = ReturnType<typeof operatorsService>;
+
+export function operatorsService(deps: ServiceDeps) {
   const { operators, ownRoles: roles } = deps.models;
   const rowOf = (operator: KnownOperator): OperatorRow => {
     const { operatorId, name, ownRoles = [], status, mustChange, organisation = null } = operator;
@@ -36,20 +55,35 @@ export function operatorsService(deps: ServiceDeps): OperatorsService {
         o.roles.includes('administrator'),
     ).length;
   return {
-    async list() {
+    async list(): Promise<readonly OperatorRow[]> {
       return [...operators.all()].map(rowOf);
     },
-    async credential(id) {
+    /** For sign-in: the PHC string of the password beside the row; null when there is no such operator. */
+    async credential(id: string): Promise<(OperatorRow & { readonly passwordHash: string }) | null> {
       const found = operators.get(id);
       return found ? { ...rowOf(found), passwordHash: found.passwordHash } : null;
     },
-    async create({ id, ...given }, by) {
+    async create(
+      {
+        id,
+        ...given
+      }: {
+        id: string;
+        name: string;
+        roles: readonly Role[];
+        ownRoles?: readonly string[] | undefined;
+        organisation?: string | undefined;
+        passwordHash: string;
+        mustChange: boolean;
+      },
+      by: Actor,
+    ) {
       checkKnown(given.ownRoles);
       if (given.organisation !== undefined) knownOrganisation(deps.models, given.organisation);
       const command = { type: 'AddOperator' as const, operatorId: id, ...given, at: by.atMs };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
-    async setScope({ id, organisation }, by) {
+    async setScope({ id, organisation }: { id: string; organisation: string | null }, by: Actor) {
       const command = {
         type: 'ChooseScope' as const,
         organisation: organisation === null ? null : knownOrganisation(deps.models, organisation),
@@ -58,7 +92,11 @@ export function operatorsService(deps: ServiceDeps): OperatorsService {
       };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
-    async setRoles({ id, ...chosen }, by) {
+    /** Without `ownRoles` the custom ones stay. */
+    async setRoles(
+      { id, ...chosen }: { id: string; roles: readonly Role[]; ownRoles?: readonly string[] | undefined },
+      by: Actor,
+    ) {
       checkKnown(chosen.ownRoles);
       const command = {
         type: 'ChangeRoles' as const,
@@ -68,11 +106,14 @@ export function operatorsService(deps: ServiceDeps): OperatorsService {
       };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
-    async setPassword({ id, ...given }, by) {
+    async setPassword(
+      { id, ...given }: { id: string; passwordHash: string; mustChange: boolean },
+      by: Actor,
+    ) {
       const command = { type: 'ChangePassword' as const, ...given, at: by.atMs };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
-    async setEnabled({ id, enabled }, by) {
+    async setEnabled({ id, enabled }: { id: string; enabled: boolean }, by: Actor) {
       const command = enabled
         ? { type: 'EnableOperator' as const, at: by.atMs }
         : { type: 'DisableOperator' as const, otherAdministrators: otherAdministrators(id), at: by.atMs };

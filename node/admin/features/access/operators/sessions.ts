@@ -12,7 +12,7 @@ import {
   sessionDecider,
 } from '#domain/admin/operators/session.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { OperatorsService } from './operators-types.ts';
+import type { OperatorsService } from './operators-service.ts';
 import type { SessionOutbox } from './session-outbox.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 

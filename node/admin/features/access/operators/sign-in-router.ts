@@ -5,14 +5,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
 import { isLoopback } from './oidc-client.ts';
-import type { SignInService } from './sign-in-types.ts';
 import { factorName, pageOrigin } from './two-factor-procedures.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly signIn: SignInService;
-  }
-}
 
 const id = line(64).min(1);
 const issuer = line(300).refine((text) => {

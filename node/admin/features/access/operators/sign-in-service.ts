@@ -1,33 +1,73 @@
 /** Settings of the sign-in, and what an administrator does about the factors and sessions of others. */
 import { credentialsDecider, credentialsStream } from '#domain/admin/operators/credentials.ts';
 import {
+  type Provider,
   SIGN_IN_STREAM,
   type SignInCommand,
+  type SignInPolicy,
   signInDecider,
 } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { SignInProjection } from '#projections/sign-in.ts';
 import { bind } from './bind-operator.ts';
 import { acknowledge, breakGlassUses, makeBreakGlass } from './break-glass.ts';
 import { discover, problemOf } from './oidc-client.ts';
-import type { OperatorsService } from './operators-types.ts';
+import type { OperatorsService } from './operators-service.ts';
 import { sealSecret } from './sealed-values.ts';
-import { endSession, openSessions, type SessionDeps, sessionOf } from './sessions.ts';
+import { endSession, openSessions, type SessionDeps, type SessionRow, sessionOf } from './sessions.ts';
 import { record } from './sign-in-deps.ts';
-import { factorsOf, type SignInService, type SignInState } from './sign-in-types.ts';
 
-export function signInService(deps: SessionDeps, operators: OperatorsService): SignInService {
+export interface Factors {
+  readonly appSinceMs: number | null;
+  readonly passkeys: readonly { id: string; name: string; page: string; sinceMs: number }[];
+  /** Those that are not used yet. */
+  readonly recoveryCodes: number;
+}
+
+export function factorsOf(signIn: SignInProjection, operator: string): Factors {
+  const { app, passkeys, recovery } = signIn.credentialsOf(operator);
+  return {
+    appSinceMs: app?.at ?? null,
+    passkeys: passkeys.map(({ id, name, origin, at }) => ({ id, name, page: origin, sinceMs: at })),
+    recoveryCodes: recovery.length,
+  };
+}
+
+export type ProviderSettings = Omit<Provider, 'secret'>;
+
+export interface SignInState {
+  readonly policy: SignInPolicy;
+  readonly provider: ProviderSettings | null;
+  readonly breakGlass: { readonly id: string; readonly enabled: boolean } | null;
+  /** Sign-ins of the break-glass account that nobody has acknowledged. */
+  readonly breakGlassUses: readonly SessionRow[];
+  /** All operators but the break-glass account. `subject`: who they are at the provider. */
+  readonly accounts: readonly (Factors & { id: string; enabled: boolean; subject: string | null })[];
+}
+
+export type SignInService = ReturnType<typeof signInService>;
+
+export function signInService(deps: SessionDeps, operators: OperatorsService) {
   const { signIn } = deps.models;
   const perform = async (command: SignInCommand, by: Actor): Promise<void> =>
     void (await record(deps, signInDecider, SIGN_IN_STREAM, command, by));
   return {
     state: () => stateOf(deps, operators),
-    async setPolicy(change, by) {
+    /** What is left out stays. */
+    async setPolicy(
+      change: { [Key in keyof SignInPolicy]?: boolean | undefined },
+      by: Actor,
+    ): Promise<SignInPolicy> {
       const before = signIn.settings.policy;
       const { secondFactor = before.secondFactor, confirmDangerous = before.confirmDangerous } = change;
       await perform({ type: 'SetPolicy', policy: { secondFactor, confirmDangerous }, at: by.atMs }, by);
       return signIn.settings.policy;
     },
-    async setProvider({ secret: given, ...settings }, by) {
+    /** Asks the provider first. Without `secret` the one before stays, if the issuer does. */
+    async setProvider(
+      { secret: given, ...settings }: ProviderSettings & { secret?: string | undefined },
+      by: Actor,
+    ) {
       const before = signIn.settings.provider;
       // The secret of one provider is never sent to another.
       const kept = before?.issuer === settings.issuer ? before.secret : null;
@@ -39,8 +79,9 @@ export function signInService(deps: SessionDeps, operators: OperatorsService): S
       });
       await perform({ type: 'SetProvider', provider, at: by.atMs }, by);
     },
-    removeProvider: (by) => perform({ type: 'SetProvider', provider: null, at: by.atMs }, by),
-    async bind({ id, subject }, by) {
+    removeProvider: (by: Actor) => perform({ type: 'SetProvider', provider: null, at: by.atMs }, by),
+    /** Null: the operator signs in with the password again. */
+    async bind({ id, subject }: { id: string; subject: string | null }, by: Actor) {
       const { provider, breakGlass } = signIn.settings;
       if ((await operators.credential(id)) === null)
         throw new AdminRefusal('unknown', 'There is no such operator.');
@@ -50,19 +91,21 @@ export function signInService(deps: SessionDeps, operators: OperatorsService): S
         throw new AdminRefusal('not-allowed', 'This account must work without the provider.');
       await bind(deps, id, { issuer: provider.issuer, subject }, by);
     },
-    async removeFactor({ id, factor }, by) {
+    async removeFactor({ id, factor }: { id: string; factor: string }, by: Actor) {
       if ((await operators.credential(id)) === null)
         throw new AdminRefusal('unknown', 'There is no such operator.');
       const command = { type: 'RemoveFactor', factor, keeps: null, at: by.atMs } as const;
       await record(deps, credentialsDecider, credentialsStream(id), command, by);
     },
     sessions: () => openSessions(deps, operators),
-    async endSession(id, by) {
+    async endSession(id: string, by: Actor): Promise<{ isEverywhere: boolean }> {
       if (sessionOf(deps, id) === null) throw new AdminRefusal('unknown', 'There is no such session.');
       return endSession(deps, id, by);
     },
-    makeBreakGlass: (by) => makeBreakGlass(deps, operators, by),
-    acknowledge: (sessions, by) => acknowledge(deps, sessions, by),
+    /** Makes the account, or gives it another password. */
+    makeBreakGlass: (by: Actor) => makeBreakGlass(deps, operators, by),
+    /** Without `sessions`: all uses until now. Gives those that it has acknowledged. */
+    acknowledge: acknowledge.bind(null, deps),
   };
 }
 

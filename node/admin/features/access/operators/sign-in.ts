@@ -8,7 +8,7 @@ import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import type { Caller } from '#node/admin/server/api/context.ts';
 import { Authenticator, type Credentials } from './authenticator.ts';
 import { type OidcSignIn, oidcSignIn } from './oidc-sign-in.ts';
-import type { OperatorRow, OperatorsService } from './operators-types.ts';
+import type { OperatorRow, OperatorsService } from './operators-service.ts';
 import {
   type Account,
   digestOf,

@@ -16,7 +16,7 @@ import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts'
 import { isOwnAccount, ownSession } from './own-session.ts';
 import { openTicket, sealSecret, sealTicket } from './sealed-values.ts';
 import { record } from './sign-in-deps.ts';
-import { factorsOf } from './sign-in-types.ts';
+import { factorsOf } from './sign-in-service.ts';
 
 const ticket = z.string().max(1_000);
 export const passkeyResponse = z.strictObject({ challenge: ticket, told: z.string().max(12_000) });

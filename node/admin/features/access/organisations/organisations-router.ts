@@ -10,13 +10,6 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { OrganisationsService } from './organisations-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly organisations: OrganisationsService;
-  }
-}
 
 export const organisationsRouter = router({
   list: read({ access: 'signed-in', scope: 'organisation', past: true, discloses: 'nothing' }).query(

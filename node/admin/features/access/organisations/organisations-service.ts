@@ -9,9 +9,22 @@ import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { OrganisationRow, OrganisationsService } from './organisations-types.ts';
 
-export function organisationsService(deps: ServiceDeps): OrganisationsService {
+export interface OrganisationRow {
+  /** `first`: the one that has every mail domain which was given to no other. */
+  readonly name: string;
+  readonly domains: readonly string[];
+  /** It has a rule book of its own; else the common one decides. */
+  readonly ownRules: boolean;
+  /** People of other organisations to whom the common rules give copies of its mail, or alerts about it. */
+  readonly readElsewhere: readonly string[];
+  /** Operators who see nothing but this organisation. */
+  readonly operators: readonly string[];
+}
+
+export type OrganisationsService = ReturnType<typeof organisationsService>;
+
+export function organisationsService(deps: ServiceDeps) {
   const { organisations, people, policy, operators } = deps.models;
   const isOfAnother = (address: string, name: string): boolean =>
     ![null, name].includes(people.organisationOf(address));
@@ -44,16 +57,18 @@ export function organisationsService(deps: ServiceDeps): OrganisationsService {
     );
   }
   return {
-    async list() {
+    /** The first one first. */
+    async list(): Promise<readonly OrganisationRow[]> {
       return organisations.names().map(rowOf);
     },
-    async add({ name }, by) {
+    async add({ name }: { name: string }, by: Actor) {
       const command = { type: 'AddOrganisation' as const, name, at: by.atMs };
       await perform(deps, organisationDecider, organisationStream(name), command, by);
       // Those of another company may send copies of mail to its archive and its people.
       if (policy.of(name).published === null) await publishFirstRules(name, by);
     },
-    async remove({ name }, by) {
+    /** Refused while it has mail domains or operators. */
+    async remove({ name }: { name: string }, by: Actor) {
       const { domains, operators: theirs } = rowOf(knownOrganisation(deps.models, name));
       const left = [...domains, ...theirs];
       if (left.length > 0)
@@ -64,7 +79,8 @@ export function organisationsService(deps: ServiceDeps): OrganisationsService {
       const command = { type: 'RemoveOrganisation' as const, at: by.atMs };
       await perform(deps, organisationDecider, organisationStream(name), command, by);
     },
-    async giveDomain({ domain, organisation }, by) {
+    /** A mail domain of ours belongs to this organisation from now on, with its people. */
+    async giveDomain({ domain, organisation }: { domain: string; organisation: string }, by: Actor) {
       const chosen = knownOrganisation(deps.models, organisation);
       const command = { type: 'ChooseOrganisation' as const, organisation: chosen, at: by.atMs };
       await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);

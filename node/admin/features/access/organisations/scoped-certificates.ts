@@ -3,10 +3,8 @@
  * writes to whom: they are left to the operators of the gateway.
  */
 
-import type {
-  CertificateRow,
-  CertificatesService,
-} from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { paginate } from '#node/admin/server/api/service-deps.ts';
 import { notFound, type Scope } from './scope.ts';
 import { whole } from './scoped-users.ts';

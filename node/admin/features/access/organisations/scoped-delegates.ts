@@ -1,5 +1,6 @@
 /** Deputies as the operators of one organisation see and appoint them. */
-import type { DelegatesService } from '#node/admin/features/users/users/delegates-types.ts';
+
+import type { DelegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { notFound, type Scope } from './scope.ts';
 
 const NO_PERSON = 'There is no person with this address.';

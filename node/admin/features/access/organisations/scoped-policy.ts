@@ -1,5 +1,6 @@
 /** The rule book of one organisation, for its own operators: whatever they ask for, it is theirs. */
-import type { PolicyService } from '#node/admin/features/policy/rules/policy-types.ts';
+
+import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import { notFound, type Scope } from './scope.ts';
 
 export function scopedPolicy(policy: PolicyService, { organisation }: Scope): PolicyService {

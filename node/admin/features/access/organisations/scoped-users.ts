@@ -2,9 +2,9 @@
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isAnySender } from '#domain/partners/pdf/pdf-pair.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
-import type { PdfPair, PdfService } from '#node/admin/features/partners/pdf/pdf-types.ts';
+import type { PairAddresses, PdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { parseUserList } from '#node/admin/features/users/users/user-list.ts';
-import type { UsersService } from '#node/admin/features/users/users/users-types.ts';
+import type { UsersService } from '#node/admin/features/users/users/users-service.ts';
 import { AdminRefusal, type PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { paginate } from '#node/admin/server/api/service-deps.ts';
 import { notFound, type Scope } from './scope.ts';
@@ -84,8 +84,8 @@ type ScopedPdf = Pick<
 
 /** A password that all senders share is of no sender: it is left to the operators of the gateway. */
 export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
-  const isTheirs = ({ sender }: PdfPair): boolean => !isAnySender(sender) && scope.hasTyped(sender);
-  const theirs = (pair: PdfPair): void => {
+  const isTheirs = ({ sender }: PairAddresses): boolean => !isAnySender(sender) && scope.hasTyped(sender);
+  const theirs = (pair: PairAddresses): void => {
     if (!isTheirs(pair)) throw notFound(NO_PAIR);
   };
   const domain = (name: string): void => {

@@ -3,13 +3,6 @@ import { z } from 'zod';
 import { OWN_ROLE_NAME } from '#domain/admin/operators/role.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { RolesService } from './roles-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly roles: RolesService;
-  }
-}
 
 const name = z.string().trim().regex(OWN_ROLE_NAME, 'up to 40 lower-case letters, digits, dots, hyphens');
 const permissions = z

@@ -1,20 +1,30 @@
 /** Custom roles from the read models; changes by their decider. */
 import { ownRoleDecider, ownRoleStream } from '#domain/admin/operators/role.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { RolesService } from './roles-types.ts';
 
-export function rolesService(deps: ServiceDeps): RolesService {
+export interface OwnRoleRow {
+  readonly name: string;
+  readonly permissions: readonly string[];
+  /** Who has it. */
+  readonly operators: readonly string[];
+}
+
+export type RolesService = ReturnType<typeof rolesService>;
+
+export function rolesService(deps: ServiceDeps) {
   const { operators, ownRoles } = deps.models;
   const holders = (name: string): string[] =>
     [...operators.all()].filter((item) => item.ownRoles?.includes(name)).map(({ operatorId }) => operatorId);
   return {
-    list: async () =>
+    list: async (): Promise<readonly OwnRoleRow[]> =>
       [...ownRoles.all].map(([name, permissions]) => ({ name, permissions, operators: holders(name) })),
-    async set({ name, permissions }, by) {
+    /** Makes or changes it; whoever has it gains and loses with the next request. */
+    async set({ name, permissions }: { name: string; permissions: readonly string[] }, by: Actor) {
       const command = { type: 'DefineRole' as const, name, permissions, at: by.atMs };
       await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);
     },
-    async remove({ name }, by) {
+    async remove({ name }: { name: string }, by: Actor) {
       await awaitReadModels(deps); // Who got it on another gateway just now counts.
       const command = { type: 'RemoveRole' as const, holders: holders(name).length, at: by.atMs };
       await perform(deps, ownRoleDecider, ownRoleStream(name), command, by);

@@ -1,15 +1,26 @@
 /** Time stamps of the log for the management: the choice, the last stamp, and the alarm when they fail. */
 import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { CheckpointStampsService } from './checkpoint-stamps-router.ts';
 
-export function checkpointStampsService(deps: ServiceDeps): CheckpointStampsService {
+export interface CheckpointStampsState {
+  /** Null: the log is not stamped. */
+  readonly everyMinutes: number | null;
+  readonly last: { readonly position: string; readonly authority: string; readonly atMs: number } | null;
+  /** Since the last stamp; null: none. */
+  readonly failure: { readonly why: string; readonly sinceMs: number } | null;
+  /** Something has happened that no stamp covers. */
+  readonly hasUnstamped: boolean;
+}
+
+export type CheckpointStampsService = ReturnType<typeof checkpointStampsService>;
+
+export function checkpointStampsService(deps: ServiceDeps) {
   const { checkpointStamps, timeStamps } = deps.models;
   return {
-    async state() {
+    async state(): Promise<CheckpointStampsState> {
       const { everyMinutes, stamps, hasUnstamped } = checkpointStamps;
       const { last, failure } = stamps;
       return {
@@ -18,7 +29,8 @@ export function checkpointStampsService(deps: ServiceDeps): CheckpointStampsServ
         failure: failure && everyMinutes !== null ? { why: failure.why, sinceMs: failure.at } : null,
       };
     },
-    async choose({ everyMinutes }, by) {
+    /** Refused without a time stamp server. */
+    async choose({ everyMinutes }: { everyMinutes: number | null }, by: Actor) {
       if (everyMinutes !== null && timeStamps.servers.length === 0)
         throw new AdminRefusal('not-allowed', 'There is no time stamp server. Add one first.');
       const command = { type: 'ChooseCheckpointStamps', everyMinutes, at: by.atMs } as const;

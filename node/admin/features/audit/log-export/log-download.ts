@@ -8,23 +8,26 @@ import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { type ExportSource, exportPieces } from '#node/admin/audit/export-log.ts';
-import type { LogExportService } from './log-export-router.ts';
 
 const PATH = '/log-export/';
 const TICKET_MS = 60_000; // The page fetches it at once.
 const TICKET_BYTES = 32;
 
-export function logExportService(ledger: ExportSource, nowMs: () => number): LogExportService {
+export type LogExportService = ReturnType<typeof logExportService>;
+
+export function logExportService(ledger: ExportSource, nowMs: () => number) {
   /** Until when each counts. */
   const tickets = new Map<string, number>();
   return {
-    async begin() {
+    /** Where the file can be fetched from this gateway: once, within a minute. */
+    async begin(): Promise<{ readonly path: string }> {
       for (const [old, untilMs] of tickets) if (untilMs < nowMs()) tickets.delete(old);
       const ticket = randomBytes(TICKET_BYTES).toString('base64url');
       tickets.set(ticket, nowMs() + TICKET_MS);
       return { path: PATH + ticket };
     },
-    take(ticket) {
+    /** The file in pieces; null when the ticket is not known, used or too old. */
+    take(ticket: string): AsyncIterable<string> | null {
       const untilMs = tickets.get(ticket) ?? 0;
       tickets.delete(ticket);
       return untilMs < nowMs() ? null : exportPieces(ledger);

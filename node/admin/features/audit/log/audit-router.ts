@@ -2,15 +2,7 @@
 
 import { z } from 'zod';
 import { organisationName, read, router } from '#node/admin/server/api/trpc.ts';
-import { type AuditService, ENTITY_KINDS } from './audit-types.ts';
-import type { PastService } from './past-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly audit: AuditService;
-    readonly past: PastService;
-  }
-}
+import { ENTITY_KINDS } from './audit-types.ts';
 
 const instant = z.number().int().nonnegative().nullable().default(null);
 const kind = z.string().trim().max(80);

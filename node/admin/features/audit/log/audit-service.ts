@@ -9,7 +9,7 @@ import type { StoredEvent } from '#consensus/event-log.ts';
 import { eventId } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { AuditRow, AuditService } from './audit-types.ts';
+import type { AuditRow, Entity, HistoryRow } from './audit-types.ts';
 import { historyOf } from './entity-history.ts';
 import { streamDisplayName } from './stream-name.ts';
 
@@ -60,15 +60,18 @@ function eventIdsOf(search: string): Set<string> {
   return new Set(Array.from({ length }, (_, index) => eventId(search, index)));
 }
 
+export type AuditService = ReturnType<typeof auditService>;
+
 export function auditService(
   ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
   models: ReadModels,
   /** What the reader may see. */
   isOpen: (event: StoredEvent) => boolean = () => true,
-): AuditService {
+) {
   const nameOf = (stream: string): string => streamDisplayName(models, stream);
   return {
-    async history(thing) {
+    /** Oldest first. */
+    async history(thing: Entity): Promise<readonly HistoryRow[]> {
       const open = (await historyOf(ledger, models, thing)).filter(({ event }) => isOpen(event));
       // A whole rule book says little about one rule.
       return open.map(({ event, rule }) => ({
@@ -76,7 +79,22 @@ export function auditService(
         rule,
       }));
     },
-    async events(request) {
+    /**
+     * Newest first, before position `before` (null = from the head). `search` is looked for in stream, name, kind, actor
+     * and reason; an event of one of `orKinds` fits it, too.
+     * `kind`, unless empty, is the only one that is wanted; `from`/`to` bound the time.
+     * `next` continues the search, null at the log's beginning.
+     */
+    async events(request: {
+      before: string | null;
+      limit: number;
+      search: string;
+      orKinds?: readonly string[];
+      kind?: string;
+      actor: string;
+      fromMs: number | null;
+      toMs: number | null;
+    }): Promise<{ rows: readonly AuditRow[]; next: string | null }> {
       const search = request.search.toLowerCase();
       const actor = request.actor.toLowerCase();
       const ofRequest = eventIdsOf(search);

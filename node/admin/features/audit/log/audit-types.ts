@@ -39,24 +39,3 @@ export interface RuleChange {
 export interface HistoryRow extends AuditRow {
   readonly rule: RuleChange | null;
 }
-
-export interface AuditService {
-  /** Oldest first. */
-  history(thing: Entity): Promise<readonly HistoryRow[]>;
-  /**
-   * Newest first, before position `before` (null = from the head). `search` is looked for in stream, name, kind, actor
-   * and reason; an event of one of `orKinds` fits it, too.
-   * `kind`, unless empty, is the only one that is wanted; `from`/`to` bound the time.
-   * `next` continues the search, null at the log's beginning.
-   */
-  events(request: {
-    before: string | null;
-    limit: number;
-    search: string;
-    orKinds?: readonly string[];
-    kind?: string;
-    actor: string;
-    fromMs: number | null;
-    toMs: number | null;
-  }): Promise<{ rows: readonly AuditRow[]; next: string | null }>;
-}

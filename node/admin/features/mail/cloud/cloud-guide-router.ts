@@ -3,14 +3,8 @@ import { z } from 'zod';
 import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import { change, line, read, router } from '#node/admin/server/api/trpc.ts';
-import { CLOUD_SCRIPTS, type CloudGuideService } from './cloud-guide-types.ts';
+import { CLOUD_SCRIPTS } from './cloud-guide-service.ts';
 import { TEST_MAILS } from './test-message.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly cloudGuide: CloudGuideService;
-  }
-}
 
 const name = line(40);
 

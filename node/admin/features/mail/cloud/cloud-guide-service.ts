@@ -1,9 +1,9 @@
 /** The guide to a mail server in the cloud, from what the log says of it and from the traces of all gateways. */
-import type { KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
+import type { CloudKind, KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
 import { type ExchangeSetup, testWord } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
-import { googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
+import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
 import { supportRequest } from '#domain/mail/cloud-setup/support-request.ts';
 import { usualHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -11,8 +11,27 @@ import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.t
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { CloudGuideService } from './cloud-guide-types.ts';
-import { findingOf } from './test-message.ts';
+import { findingOf, type TestFinding, type TestMail } from './test-message.ts';
+
+export interface CloudGuide {
+  readonly kind: CloudKind;
+  /** Under which name the cloud reaches the gateway. */
+  readonly gatewayHost: string;
+  /** In the certificate that the gateway shows the cloud; null: it has none yet. */
+  readonly certificateName: string | null;
+  /** In the subject of mail that takes the new way before all other mail does. */
+  readonly testWord: string;
+  /** Exchange Online: the text that asks Microsoft to enable the connector; null: not yet, or not needed. */
+  readonly supportRequest: string | null;
+}
+
+/** `connect` sets everything up in the cloud, `undo` takes it away. */
+export const CLOUD_SCRIPTS = ['connect', 'undo'] as const;
+
+export interface CloudScript {
+  readonly fileName: string;
+  readonly text: string;
+}
 
 const TEST_MAILS_SEEN = 10; // The newest are what somebody looks for who has just sent one.
 
@@ -26,7 +45,9 @@ interface GuideDeps extends Pick<ServiceDeps, 'models' | 'settings'> {
   wordsOf(name: string): Promise<Words>;
 }
 
-export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDeps): CloudGuideService {
+export type CloudGuideService = ReturnType<typeof cloudGuideService>;
+
+export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDeps) {
   const known = (name: string): KnownCloudServer => {
     const found = models.cloudServers.get(name);
     if (!found) throw new AdminRefusal('unknown', 'There is no mail server in the cloud of this name.');
@@ -58,7 +79,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
   }
 
   return {
-    async get({ name }) {
+    async get({ name }: { name: string }): Promise<CloudGuide> {
       const server = known(name);
       const certificateName = nameIn(server);
       const isReady = server.settings.kind === 'exchange-online' && certificateName !== null;
@@ -70,7 +91,14 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
         supportRequest: isReady ? supportRequest(exchangeSetup(name, NO_WORDS)) : null,
       };
     },
-    async usualHosts({ kind, domain }) {
+    /** Where a cloud takes mail for this domain, as a rule. */
+    async usualHosts({
+      kind,
+      domain,
+    }: {
+      kind: CloudKind;
+      domain: string;
+    }): Promise<{ host: string; relayHost: string }> {
       const hosts = usualHosts(kind, domainOf(domain));
       if (hosts !== null) return hosts;
       throw new AdminRefusal(
@@ -78,12 +106,20 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
         `Microsoft's host for ${domain} cannot be derived. Enter the MX value from admin.microsoft.com, Settings, Domains (--host).`,
       );
     },
-    async script({ name, what }) {
+    /** For Exchange Online. Has secret words in it. */
+    async script({
+      name,
+      what,
+    }: {
+      name: string;
+      what: (typeof CLOUD_SCRIPTS)[number];
+    }): Promise<CloudScript> {
       const setup = exchangeSetup(name, await wordsOf(name));
       const text = what === 'connect' ? exchangeScript(setup) : exchangeUndoScript(setup);
       return { fileName: `sealgate-${name}-${what}.ps1`, text };
     },
-    async googleSteps({ name }) {
+    /** For Google Workspace. Has secret words in it. */
+    async googleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {
       const server = known(name);
       const { kind, setup, wayOut } = server.settings;
       if (kind !== 'google-workspace') throw new AdminRefusal('not-allowed', 'This is not Google Workspace.');
@@ -98,7 +134,18 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
         relays: wayOut === 'tenant',
       });
     },
-    async find({ name, test, address: written, sinceMs }) {
+    /** `address`: who wrote it (`out`), or to whom it was written (`in`). */
+    async find({
+      name,
+      test,
+      address: written,
+      sinceMs,
+    }: {
+      name: string;
+      test: TestMail;
+      address: string;
+      sinceMs: number;
+    }): Promise<TestFinding> {
       known(name);
       const address = addressOf(written);
       const filter = test === 'out' ? { from: address } : { to: address };

@@ -13,13 +13,6 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { CloudService } from './cloud-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly cloud: CloudService;
-  }
-}
 
 const PEM_CHARS_MAX = 100_000; // A chain of a few certificates and a key.
 

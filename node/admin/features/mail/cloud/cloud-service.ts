@@ -2,6 +2,7 @@
 import { createHash, randomInt } from 'node:crypto';
 import {
   type CloudServerCommand,
+  type CloudTest,
   type CloudWord,
   cloudServerDecider,
   cloudServerStream,
@@ -14,16 +15,32 @@ import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
-import type { CloudServerRow, CloudService } from './cloud-types.ts';
+import type { BounceAnswer, BounceTestRequest, CloudTests } from './cloud-tests.ts';
 import { readIdentity } from './read-identity.ts';
+
+export interface CloudServerRow {
+  readonly name: string;
+  /** The password of `user` is left out. */
+  readonly settings: CloudSettings;
+  /** What the gateway shows this cloud; null: nothing yet. */
+  readonly certificate: { readonly names: readonly string[]; readonly notAfterMs: number } | null;
+  /** When each test was passed last. */
+  readonly passed: Readonly<Partial<Record<CloudTest, number>>>;
+  /** Mail is given back to it. */
+  readonly returns: boolean;
+  /** Why it could not be now; null: it could. */
+  readonly whyNoReturn: 'no-certificate' | 'not-tested' | null;
+  /** Secret words of which the one before still counts. */
+  readonly oldWords: readonly WordUse[];
+}
 
 /** Of one kind of letter, and without signs: Exchange Online compares whole words, whatever their case. */
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 const WORD_CHARS = 32; // 165 bits.
 
-export type CloudTests = Pick<CloudService, 'sendBounce' | 'checkArrival'>;
+export type CloudService = ReturnType<typeof cloudService>;
 
-export function cloudService(deps: ServiceDeps, tests: CloudTests): CloudService {
+export function cloudService(deps: ServiceDeps, tests: CloudTests) {
   const { models, keys } = deps;
 
   const known = (name: string): NamedCloudServer => {
@@ -65,33 +82,42 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests): CloudService
   };
 
   return {
+    /** Whether a mail has come that was proven to be from this customer; recorded when it has. */
     checkArrival: tests.checkArrival,
-    async sendBounce(request, by) {
-      const text = await tests.sendBounce(request, by);
-      return text.taken ? text : { ...text, hint: hintOf(text.answer) };
+    /** Sends a report without a sender over the way back; recorded when the cloud takes it. */
+    async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceAnswer> {
+      const result = await tests.sendBounce(request, by);
+      return result.taken ? result : { ...result, hint: hintOf(result.answer) };
     },
-    list: async () => models.cloudServers.all().map(rowOf),
-    async add({ name, settings }, by) {
+    list: async (): Promise<readonly CloudServerRow[]> => models.cloudServers.all().map(rowOf),
+    /** The password of `user` in clear; with `change`, an empty one leaves it as it is. */
+    async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
       const entries = WORD_USES.map(async (use) => [use, await newWord()] as const);
       const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudWord>;
       const whole = await withPassword(settings, null);
       await send(name, { type: 'AddCloudServer', name, settings: whole, words, at: by.atMs }, by);
     },
-    async change({ name, settings }, by) {
+    async change({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
       const whole = await withPassword(settings, known(name).settings);
       await send(name, { type: 'ChangeCloudServer', settings: whole, at: by.atMs }, by);
     },
-    remove: ({ name }, by) => send(name, { type: 'RemoveCloudServer', at: by.atMs }, by),
-    changeWord: async ({ name, use }, by) =>
+    remove: ({ name }: { name: string }, by: Actor) =>
+      send(name, { type: 'RemoveCloudServer', at: by.atMs }, by),
+    /** The word before counts until it is dropped, so that the rules in the cloud can follow. */
+    changeWord: async ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
       send(name, { type: 'ChangeCloudWord', use, word: await newWord(), at: by.atMs }, by),
-    dropOldWord: ({ name, use }, by) => send(name, { type: 'DropOldCloudWord', use, at: by.atMs }, by),
-    async setCertificate({ name, pem }, by) {
+    dropOldWord: ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
+      send(name, { type: 'DropOldCloudWord', use, at: by.atMs }, by),
+    /** `pem`: certificate, chain and private key. */
+    async setCertificate({ name, pem }: { name: string; pem: string }, by: Actor) {
       const identity = readIdentity(pem);
       const certificate = { ...identity, key: await sealed(identity.key) };
       await send(name, { type: 'SetCloudCertificate', certificate, at: by.atMs }, by);
     },
-    switchReturn: ({ name, on }, by) => send(name, { type: 'SwitchCloudReturn', on, at: by.atMs }, by),
-    async words({ name }) {
+    switchReturn: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
+      send(name, { type: 'SwitchCloudReturn', on, at: by.atMs }, by),
+    /** In clear; the newest of each. */
+    async words({ name }: { name: string }): Promise<Readonly<Record<WordUse, string>>> {
       const { words } = known(name);
       const entries = WORD_USES.map(async (use) => {
         const word = words[use]?.now;

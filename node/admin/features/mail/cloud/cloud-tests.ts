@@ -5,27 +5,41 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
+import type { AnswerHint } from '#domain/mail/cloud-setup/answer-hints.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { wayDigest } from '#node/storage/queue/cloud-file.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
-import type { CloudTests } from './cloud-service.ts';
-import type { BounceAnswer, CloudService } from './cloud-types.ts';
 
 const RESPONSE_TIMEOUT_MS = 60_000; // As long as somebody looks at a page that works.
 const POLL_MS = 250;
 const SEND_POLL_MS = 1000; // Four looks of node/mail/send/cloud-routes.ts; too few make the test fail, not pass.
 const ANSWERED = ['delivered', 'deferred', 'bounced', 'held'];
 
-type Request = Parameters<CloudService['sendBounce']>[0];
+export interface BounceTestRequest {
+  readonly name: string;
+  readonly test: 'bounce-in' | 'bounce-out';
+  readonly address: string;
+}
 
-export function cloudTests(deps: ServiceDeps, ask: QueryGateways): CloudTests {
+/** What the cloud said to a report that was sent to try the way back. */
+export interface BounceAnswer {
+  readonly taken: boolean;
+  readonly host: string;
+  readonly answer: string;
+  /** What a refusal means, where that is known. */
+  readonly hint?: AnswerHint;
+}
+
+export type CloudTests = ReturnType<typeof cloudTests>;
+
+export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
   const { models, layout, settings } = deps;
 
   function known(name: string) {
@@ -35,7 +49,7 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways): CloudTests {
   }
 
   /** The address, when the test is about such ones. */
-  function checked({ name, test, address: written }: Request): string {
+  function checked({ name, test, address: written }: BounceTestRequest): string {
     const { domains } = known(name).settings;
     const address = addressOf(written);
     const isThere = domains.includes(address.slice(address.lastIndexOf('@') + 1));
@@ -112,7 +126,8 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways): CloudTests {
   }
 
   return {
-    async sendBounce(request, by) {
+    /** Sends a report without a sender over the way back; recorded when the cloud takes it. */
+    async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceAnswer> {
       const { name, test } = request;
       const header = await queued(name, checked(request));
       const answer = await answerTo(header);
@@ -126,7 +141,8 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways): CloudTests {
       dropQueueCommand(layout, removal, Date.now());
       return answer ?? { taken: false, host: '', answer: 'no answer within a minute' };
     },
-    // Recorded by the mail line at the first such mail (node/mail/protect/cloud/record-arrival.ts).
-    checkArrival: async ({ name }) => known(name).passed.arrival !== undefined,
+    /** Whether a message from this tenant has arrived. The pipeline records the first one. */
+    checkArrival: async ({ name }: { name: string }, _by: Actor): Promise<boolean> =>
+      known(name).passed.arrival !== undefined,
   };
 }

@@ -2,13 +2,6 @@
 import { z } from 'zod';
 import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { ConnectionRulesService } from './connection-rules-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly connectionRules: ConnectionRulesService;
-  }
-}
 
 const SOURCE_CHARS_MAX = 2_000_000;
 const source = z.string().max(SOURCE_CHARS_MAX);

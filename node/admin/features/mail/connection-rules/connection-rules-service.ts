@@ -7,15 +7,19 @@ import { type ConnectionRule, readConnectionRules } from '#domain/mail/connectio
 import { explainVisit } from '#domain/mail/connection-rules/explain-connection.ts';
 import { type ReceiveLimits, receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
 import { DOOR_REFUSALS } from '#domain/mail/connection-rules/rejections.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type {
+  ConnectionQuery,
   ConnectionRuleProblem,
-  ConnectionRulesService,
+  ConnectionRulesChange,
+  ConnectionRulesChangeResult,
+  ConnectionRulesState,
+  ConnectionVerdict,
   LimitName,
   LimitRow,
 } from './connection-rules-types.ts';
@@ -57,7 +61,9 @@ function canonical(written: string): string {
   return parsed.ok ? parsed.address.text : written;
 }
 
-export function connectionRulesService(deps: ServiceDeps): ConnectionRulesService {
+export type ConnectionRulesService = ReturnType<typeof connectionRulesService>;
+
+export function connectionRulesService(deps: ServiceDeps) {
   const { models, settings, layout } = deps;
   const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
   const local = (name: string) => {
@@ -65,7 +71,7 @@ export function connectionRulesService(deps: ServiceDeps): ConnectionRulesServic
     return listener ? { localAddress: listener.address, localPort: listener.port } : null;
   };
   return {
-    async state() {
+    async state(): Promise<ConnectionRulesState> {
       const { rules, version, limits } = models.door;
       return {
         rules,
@@ -75,7 +81,10 @@ export function connectionRulesService(deps: ServiceDeps): ConnectionRulesServic
         listeners: listeners.map(({ name, zone }) => ({ name, zone })),
       };
     },
-    async setRules({ source, version = models.door.version, dryRun = false, anyway = false }, by) {
+    async setRules(
+      { source, version = models.door.version, dryRun = false, anyway = false }: ConnectionRulesChange,
+      by: Actor,
+    ): Promise<ConnectionRulesChangeResult> {
       const read = readSource(source);
       if ('problems' in read) return { done: false, problems: read.problems, missed: [] };
       const { rules } = read;
@@ -97,13 +106,23 @@ export function connectionRulesService(deps: ServiceDeps): ConnectionRulesServic
       await perform(deps, doorDecider, DOOR_STREAM, command, by);
       return { done: true, problems, missed };
     },
-    async setLimits(change, by) {
+    /** Null takes a limit back to `sealgate.yaml`; what is absent stays. */
+    async setLimits(change: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined }, by: Actor) {
       const all = { ...models.door.limits, ...change };
       const kept = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
       const limits = receiveLimitsSchema.parse(Object.fromEntries(kept));
       await perform(deps, doorDecider, DOOR_STREAM, { type: 'SetReceiveLimits', limits, at: by.atMs }, by);
     },
-    async explain({ peer, listener, source, sender, recipient, isSecure, localAddress, localPort }) {
+    async explain({
+      peer,
+      listener,
+      source,
+      sender,
+      recipient,
+      isSecure,
+      localAddress,
+      localPort,
+    }: ConnectionQuery): Promise<readonly ConnectionVerdict[]> {
       const read = source === undefined ? { rules: models.door.rules } : readSource(source);
       if ('problems' in read) {
         const [first] = read.problems;
@@ -127,6 +146,7 @@ export function connectionRulesService(deps: ServiceDeps): ConnectionRulesServic
         return { listener: name, zone, rule: found?.rule ?? null, ...explanation };
       });
     },
+    /** Of this gateway, newest first. */
     refused: async () => recentRejections(layout.trace),
   };
 }

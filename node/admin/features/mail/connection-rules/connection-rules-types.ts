@@ -2,7 +2,6 @@
 import type { ConnectionRule } from '#domain/mail/connection-rules/connection-rule.ts';
 import type { ExplainedVisit } from '#domain/mail/connection-rules/explain-connection.ts';
 import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export type LimitName = keyof ReceiveLimits;
 
@@ -91,17 +90,4 @@ export interface RefusedRow {
   readonly reply: string;
   /** Null: no rule had a part in it. */
   readonly rule: string | null;
-}
-
-export interface ConnectionRulesService {
-  state(): Promise<ConnectionRulesState>;
-  setRules(change: ConnectionRulesChange, by: Actor): Promise<ConnectionRulesChangeResult>;
-  /** Null takes a limit back to `sealgate.yaml`; what is absent stays. */
-  setLimits(
-    limits: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined },
-    by: Actor,
-  ): Promise<void>;
-  explain(query: ConnectionQuery): Promise<readonly ConnectionVerdict[]>;
-  /** Of this gateway, newest first. */
-  refused(): Promise<readonly RefusedRow[]>;
 }

@@ -3,14 +3,7 @@ import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { change, read, router } from '#node/admin/server/api/trpc.ts';
-import type { MailboxService } from './mailbox-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    /** null outside the try-out. */
-    readonly mailbox: MailboxService | null;
-  }
-}
+import type { MailboxService } from './mailbox-service.ts';
 
 const id = z.string().min(1).max(200);
 

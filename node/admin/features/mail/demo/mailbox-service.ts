@@ -17,12 +17,52 @@ import type { KeptMail } from '#node/mail/demo/message-store.ts';
 import type { KnownToPartner, PartnerReading } from '#node/mail/demo/read-as-partner.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import type { MailboxMail, MailboxRow, MailboxService } from './mailbox-types.ts';
+
+export interface MailboxRow {
+  readonly id: string;
+  readonly arrivedAtMs: number;
+  readonly sender: string;
+  readonly recipients: readonly string[];
+  readonly subject: string;
+  readonly protection: KeptMail['protection'];
+  readonly sizeBytes: number;
+}
+
+export interface MailboxMail extends MailboxRow {
+  /** The mail as it arrived, at most MAILBOX_SOURCE_CHARS_MAX characters of it (latin1, one octet each). */
+  readonly source: string;
+  readonly truncated: boolean;
+  /** The gateway's status header when it has one, as a reader's mail program would show it. */
+  readonly statusHeader: string;
+  /** True when the demonstration partner can answer this one encrypted. */
+  readonly answerable: boolean;
+  readonly reading: MailboxReading;
+}
+
+/** The mail as its recipient's mail program shows it; only the demonstration partner has keys to open it with. */
+interface MailboxReading {
+  readonly subject: string;
+  /** Its plain text; empty when there is none, or when it could not be opened. */
+  readonly text: string;
+  /** Of the outermost protection; null without one. */
+  readonly technology: 'smime' | 'openpgp' | null;
+  readonly encryption: 'opened' | 'not-opened' | 'none';
+  readonly signature: 'valid' | 'gateway' | 'not-verified' | 'none';
+  /** Why the signature does not count, as a word of domain/mail/verdict.ts. */
+  readonly problem: string | null;
+  readonly signerAddress: string;
+  readonly signerIssuer: string;
+  readonly algorithms: readonly string[];
+}
+
+// ── Audit and mails: the management's own, over the ledger and the trace journals ──────────────────────────────────
 
 const PARTNERS = [DEMO_PARTNER, DEMO_PARTNER_PGP];
-const SOURCE_CHARS_MAX = 200_000; // More is not read on a page.
+const SOURCE_CHARS_MAX = 200_000;
 
-export function mailboxService(deps: ServiceDeps): MailboxService {
+export type MailboxService = ReturnType<typeof mailboxService>; // More is not read on a page.
+
+export function mailboxService(deps: ServiceDeps) {
   const ipc = ipcClient(deps.layout.mailboxSocket, tokenFileOf(deps.layout.mailboxSocket));
   const call = <T>(method: string, params: unknown): Promise<T> =>
     ipc.call<T>(method, params).catch((error: Error & { code?: string }) => {
@@ -33,17 +73,19 @@ export function mailboxService(deps: ServiceDeps): MailboxService {
   const find = async (id: string): Promise<KeptMail | undefined> =>
     (await call<KeptMail[]>('list', {})).find((mail) => mail.id === id);
   return {
-    async list() {
+    async list(): Promise<readonly MailboxRow[]> {
       return (await call<KeptMail[]>('list', {})).map(rowOf);
     },
-    async get(id) {
+    async get(id: string): Promise<MailboxMail | null> {
       const mail = await find(id);
       if (!mail) return null;
       const { raw } = await call<{ raw: Uint8Array }>('get', { id });
       return mailOf(mail, raw, await call<PartnerReading>('open', { id, known: knownOf(deps, mail) }));
     },
-    sendSample: ({ technology }) => sendSample(deps, technology),
-    async answerEncrypted({ id }) {
+    /** Sends a mail from a demonstration user to the demonstration partner through the gateway. */
+    sendSample: ({ technology }: { technology: 'smime' | 'openpgp' }) => sendSample(deps, technology),
+    /** The demonstration partner answers the mail `id`, encrypted (and signed) back into the gateway. */
+    async answerEncrypted({ id }: { id: string }) {
       const mail = await find(id);
       if (!mail) throw new AdminRefusal('unknown', 'This mail is not here any more.');
       const { raw, from, to } = await call<{ raw: Uint8Array; from: string; to: string }>('answer', {
@@ -52,6 +94,7 @@ export function mailboxService(deps: ServiceDeps): MailboxService {
       });
       await submit(portOf(deps, 'outside'), from, to, Buffer.from(raw));
     },
+    /** Removes what is in the mailbox. */
     async clear() {
       await call('clear', {});
     },

@@ -10,13 +10,6 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { DevicesService } from './devices-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly devices: DevicesService;
-  }
-}
 
 const PEM_CHARS_MAX = 50_000;
 const OLD_HOURS_MAX = 90 * 24;

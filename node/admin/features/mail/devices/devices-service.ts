@@ -1,20 +1,53 @@
 /** Devices and relays of the management: from the read model, changed by their decider. */
 import { X509Certificate } from 'node:crypto';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
 import { type DeviceCommand, deviceDecider, deviceStream } from '#domain/mail/devices/device.ts';
 import type { DeviceSettings } from '#domain/mail/devices/device-settings.ts';
 import { readablePassword } from '#node/admin/features/access/operators/password.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { deviceMarksPath } from '#node/mail/receive/devices/device-access.ts';
-import { marksIn } from '#node/mail/receive/devices/device-activity.ts';
+import { type DeviceMarks, marksIn } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
 import { verifierText } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import type { DevicesService } from './devices-types.ts';
 
-export function devicesService(deps: ServiceDeps): DevicesService {
+export interface DeviceRow {
+  readonly name: string;
+  readonly settings: DeviceSettings;
+  readonly isOn: boolean;
+  /** The newest first. `untilMs`: null = until another one takes its place. */
+  readonly passwords: readonly { readonly setAtMs: number; readonly untilMs: number | null }[];
+  readonly certificates: readonly DeviceCertificate[];
+  /** The last mail on this gateway. */
+  readonly last: { readonly atMs: number; readonly peer: string; readonly by: string } | null;
+}
+
+export interface DevicesState {
+  readonly devices: readonly DeviceRow[];
+  /** On this gateway, the newest first. */
+  readonly refused: DeviceMarks['refused'];
+  /** Where devices sign in; null: nowhere, `receive.submission` is not set. */
+  readonly door: {
+    readonly host: string;
+    readonly port: number | null;
+    readonly tlsPort: number | null;
+  } | null;
+}
+
+/** Shown once. */
+export interface NewIdentity {
+  /** PEM. */
+  readonly certificate: string;
+  readonly key: string;
+  readonly notAfterMs: number;
+}
+
+export type DevicesService = ReturnType<typeof devicesService>;
+
+export function devicesService(deps: ServiceDeps) {
   const { models, settings, layout, ledger, keys } = deps;
   const send = async (name: string, command: DeviceCommand, by: Actor): Promise<void> => {
     await perform(deps, deviceDecider, deviceStream(name), command, by);
@@ -25,7 +58,7 @@ export function devicesService(deps: ServiceDeps): DevicesService {
     return device;
   };
   return {
-    async state() {
+    async state(): Promise<DevicesState> {
       const marks = marksIn(readTextIfExists(deviceMarksPath(layout)));
       const { submission } = settings.receive;
       const portOf = (port: number | 'none'): number | null => (port === 'none' ? null : port);
@@ -44,11 +77,15 @@ export function devicesService(deps: ServiceDeps): DevicesService {
           : null,
       };
     },
-    add: async ({ name, settings: wanted }, by) =>
+    add: async ({ name, settings: wanted }: { name: string; settings: DeviceSettings }, by: Actor) =>
       send(name, { type: 'AddDevice', name, settings: withRanges(wanted), at: by.atMs }, by),
-    change: async ({ name, settings: wanted }, by) =>
+    change: async ({ name, settings: wanted }: { name: string; settings: DeviceSettings }, by: Actor) =>
       send(name, { type: 'ChangeDevice', settings: withRanges(wanted), at: by.atMs }, by),
-    async newPassword({ name, oldForHours }, by) {
+    /** The present one counts so many hours beside the new one; 0: it ends now. */
+    async newPassword(
+      { name, oldForHours }: { name: string; oldForHours: number },
+      by: Actor,
+    ): Promise<{ password: string }> {
       const [present] = known(name).passwords;
       const password = readablePassword();
       const verifier = await verifierText(password, present?.verifier ?? null);
@@ -56,8 +93,10 @@ export function devicesService(deps: ServiceDeps): DevicesService {
       await send(name, { type: 'SetDevicePassword', verifier, oldUntilMs, at: by.atMs }, by);
       return { password };
     },
-    dropPasswords: ({ name }, by) => send(name, { type: 'DropDevicePasswords', at: by.atMs }, by),
-    async issueCertificate({ name }, by) {
+    dropPasswords: ({ name }: { name: string }, by: Actor) =>
+      send(name, { type: 'DropDevicePasswords', at: by.atMs }, by),
+    /** Issued by our own authority; those that were trusted before go on. */
+    async issueCertificate({ name }: { name: string }, by: Actor): Promise<NewIdentity> {
       const host = `${known(name)
         .name.replace(/[^a-z0-9]+/g, '-')
         .replace(/-$/, '')}.devices.${settings.hostname}`;
@@ -73,19 +112,25 @@ export function devicesService(deps: ServiceDeps): DevicesService {
       await send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, trust);
       return identity;
     },
-    trustCertificate: ({ name, certificate: given }, by) => {
+    /** `certificate`: PEM, or a fingerprint (SHA-256) of the certificate or of its key. */
+    trustCertificate: ({ name, certificate: given }: { name: string; certificate: string }, by: Actor) => {
       const certificate = { by: 'fingerprint', sha256: fingerprintOf(given) } as const;
       return send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, by);
     },
-    trustName: ({ name, host, authority }, by) => {
+    /** Any certificate with this host name; `authority`: PEM, null = a public one. */
+    trustName: (
+      { name, host, authority }: { name: string; host: string; authority: string | null },
+      by: Actor,
+    ) => {
       const pem = authority === null ? 'public' : certificateIn(authority).toString().trim();
       const certificate = { by: 'name', name: host, authority: pem } as const;
       return send(name, { type: 'TrustDeviceCertificate', certificate, at: by.atMs }, by);
     },
-    distrust: ({ name, certificate }, by) =>
+    distrust: ({ name, certificate }: { name: string; certificate: DeviceCertificate }, by: Actor) =>
       send(name, { type: 'DistrustDeviceCertificate', certificate, at: by.atMs }, by),
-    switch: ({ name, on }, by) => send(name, { type: 'SwitchDevice', on, at: by.atMs }, by),
-    remove: ({ name }, by) => send(name, { type: 'RemoveDevice', at: by.atMs }, by),
+    switch: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
+      send(name, { type: 'SwitchDevice', on, at: by.atMs }, by),
+    remove: ({ name }: { name: string }, by: Actor) => send(name, { type: 'RemoveDevice', at: by.atMs }, by),
   };
 }
 

@@ -1,13 +1,6 @@
 /** Procedures about DKIM keys of mail domains, and about the checks of mail from outside. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DkimService } from './dkim-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly dkim: DkimService;
-  }
-}
 
 const domain = line(253).min(3);
 const name = line(63).min(1);

@@ -2,8 +2,9 @@
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type DkimKey, type DkimKeys, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
+import type { PublishedKey } from '#domain/mail/dkim/dkim-record.ts';
 import { dkimName, dkimRecord, judgeRecord, zoneText } from '#domain/mail/dkim/dkim-record.ts';
-import { MAIL_CHECKS_STREAM, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
+import { MAIL_CHECKS_STREAM, type MailChecks, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
@@ -18,7 +19,37 @@ import { generateKey } from '#node/pki/ca/generate-key.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { appendSurely, draftOf } from '#node/storage/ledger/execute.ts';
-import type { DkimKeysRow, DkimService, FoundRecord } from './dkim-types.ts';
+
+/** A TXT record to publish. */
+export interface DkimRecord {
+  /** Whole, without a dot at its end. */
+  readonly name: string;
+  readonly text: string;
+  /** The same as a line of a zone file. */
+  readonly zoneLine: string;
+}
+
+export interface DkimKeysRow extends Pick<DkimKeys, 'name' | 'status'> {
+  readonly sinceMs: number;
+  readonly records: readonly DkimRecord[];
+  /** Of former keys: until then their records have to stay, since mails are under way; null: as long as they sign. */
+  readonly recordsUntilMs: number | null;
+}
+
+export interface DkimState {
+  readonly domains: readonly { readonly domain: string; readonly keys: readonly DkimKeysRow[] }[];
+  readonly checks: MailChecks;
+  /** Names of those for mail from outside. */
+  readonly listeners: readonly string[];
+  /** Under which the own mail server finds the results (authserv-id, RFC 8601). */
+  readonly resultsName: string;
+}
+
+export interface FoundRecord {
+  readonly name: string;
+  /** `unknown`: DNS does not answer. */
+  readonly found: PublishedKey | 'unknown';
+}
 
 const DNS_MS = 10_000;
 /** As long as mails are tried again, and some days for servers that check late. */
@@ -34,7 +65,9 @@ interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'dnsRecords'>;
 }
 
-export function dkimService(deps: Deps): DkimService {
+export type DkimService = ReturnType<typeof dkimService>;
+
+export function dkimService(deps: Deps) {
   const { models, settings, fetch } = deps;
   const { dkim, people } = models;
 
@@ -58,7 +91,7 @@ export function dkimService(deps: Deps): DkimService {
   }
 
   return {
-    async state() {
+    async state(): Promise<DkimState> {
       const domains = [...people.domains()].map(({ domain }) => domain).sort();
       return {
         domains: domains.map((domain) => ({
@@ -72,7 +105,8 @@ export function dkimService(deps: Deps): DkimService {
         resultsName: settings.hostname,
       };
     },
-    async make(request, by) {
+    /** New keys, which do not sign yet. Gives what is to be published. */
+    async make(request: { domain: string }, by: Actor): Promise<DkimKeysRow> {
       const domain = domainOf(request.domain);
       if (people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
       const name = `sealgate${dkim.of(domain).length + 1}`;
@@ -82,8 +116,18 @@ export function dkimService(deps: Deps): DkimService {
       await awaitReadModels(deps);
       return rowOf(domain, keysOf(domain, name));
     },
-    look: async ({ domain, name }) => look(domainOf(domain), keysOf(domainOf(domain), name)),
-    async use({ domain: input, name, unchecked = false }, by) {
+    /** Asks DNS for the records of these keys. */
+    look: async ({ domain, name }: { domain: string; name: string }) =>
+      look(domainOf(domain), keysOf(domainOf(domain), name)),
+    /** From now on they sign, if DNS has their records. `unchecked`: where the gateway sees another DNS than the Internet does. */
+    async use(
+      {
+        domain: input,
+        name,
+        unchecked = false,
+      }: { domain: string; name: string; unchecked?: boolean | undefined },
+      by: Actor,
+    ) {
       const domain = domainOf(input);
       const keys = keysOf(domain, name);
       const bad = unchecked ? [] : (await look(domain, keys)).filter(({ found }) => found !== 'ours');
@@ -94,17 +138,18 @@ export function dkimService(deps: Deps): DkimService {
       const command = { type: 'SignWithDkimKeys', name, at: by.atMs } as const;
       await perform(deps, dkimDecider, dkimStream(domain), command, by);
     },
-    async stop({ domain }, by) {
+    async stop({ domain }: { domain: string }, by: Actor) {
       const command = { type: 'StopDkimSigning', at: by.atMs } as const;
       await perform(deps, dkimDecider, dkimStream(domainOf(domain)), command, by);
     },
-    async revoke({ domain: input, name }, by) {
+    /** Gives what is to be published instead. */
+    async revoke({ domain: input, name }: { domain: string; name: string }, by: Actor): Promise<DkimKeysRow> {
       const domain = domainOf(input);
       const command = { type: 'RevokeDkimKeys', name, at: by.atMs } as const;
       await perform(deps, dkimDecider, dkimStream(domain), command, by);
       return rowOf(domain, keysOf(domain, name));
     },
-    async chooseChecks({ listeners, seals, sealer }, by) {
+    async chooseChecks({ listeners, seals, sealer }: MailChecks, by: Actor) {
       const domain = sealer === null ? null : domainOf(sealer);
       if (domain !== null && people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
       const known = settings.receive.listeners.map(({ name }) => name);

@@ -13,13 +13,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { heldQuerySchema, queuedQuerySchema, waitingId } from './queue-protocol.ts';
-import { DOMAIN_ACTIONS, HELD_ACTIONS, type QueuedAction, type QueueService } from './queue-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly queue: QueueService;
-  }
-}
+import { DOMAIN_ACTIONS, HELD_ACTIONS, type QueuedAction } from './queue-types.ts';
 
 const MANY_MAX = 500; // What a page or a command line names at once; each is recorded for itself.
 const TEXT_CHARS_MAX = 300; // A sentence for the sender.

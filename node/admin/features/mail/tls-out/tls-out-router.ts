@@ -1,13 +1,6 @@
 /** Procedures about TLS on the way to other domains. */
 import { z } from 'zod';
 import { line, read, router } from '#node/admin/server/api/trpc.ts';
-import type { TlsOutService } from './tls-out-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly tlsOut: TlsOutService;
-  }
-}
 
 const REPORTED_DAYS_MAX = 366;
 const DAYS_MAX = 30; // As long as results are kept.

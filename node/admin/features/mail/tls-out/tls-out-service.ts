@@ -10,22 +10,26 @@ import {
   type TlsFaultRow,
 } from '#node/storage/queue/tls-results.ts';
 import { checkRoute, type RouteDeps } from './check-route.ts';
-import type { TlsOutService, WayResults } from './tls-out-types.ts';
+import type { ReportedWay, WayCheck, WayResults, WayStatistics } from './tls-out-types.ts';
 
 const DOMAINS_SHOWN = 5_000; // The partners of a large company; half a megabyte.
 const FAULTS_SHOWN = 10;
 const REPORTERS_SHOWN = 20;
 const DOMAIN = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
-export function tlsOutService(deps: RouteDeps): TlsOutService {
+export type TlsOutService = ReturnType<typeof tlsOutService>;
+
+export function tlsOutService(deps: RouteDeps) {
   return {
-    async check({ domain: written }) {
+    /** Asks DNS and the domain's web server; sends no mail, connects to no mail server. */
+    async check({ domain: written }: { domain: string }): Promise<WayCheck> {
       // Whoever pastes an address means its domain.
       const domain = domainToASCII(written.slice(written.lastIndexOf('@') + 1).trim()).toLowerCase();
       if (!DOMAIN.test(domain)) throw new AdminRefusal('malformed', 'This is not a domain name.');
       return checkRoute(domain, deps);
     },
-    async reported({ days }) {
+    /** From reports that came through this gateway. */
+    async reported({ days }: { days: number }): Promise<readonly ReportedWay[]> {
       const reports = keptTlsReports(deps.layout, Date.now() - days * DAY_MS);
       const ways = Map.groupBy(
         reports.flatMap((report) => report.policies.map((policy) => ({ report, policy }))),
@@ -41,7 +45,8 @@ export function tlsOutService(deps: RouteDeps): TlsOutService {
       }));
       return all.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded).slice(0, DOMAINS_SHOWN);
     },
-    async statistics({ days: wanted }) {
+    /** Of this gateway. */
+    async statistics({ days: wanted }: { days: number }): Promise<WayStatistics> {
       const days = daysWithResults(deps.layout).slice(-wanted);
       const found = new Map<string, PolicyResults[]>();
       for (const day of days) {

@@ -67,12 +67,3 @@ export interface ReportedWay extends Omit<WayResults, 'policies'> {
   /** Some of the reports had no signature that was checked. */
   readonly isUnproven: boolean;
 }
-
-export interface TlsOutService {
-  /** Asks DNS and the domain's web server; sends no mail, connects to no mail server. */
-  check(request: { domain: string }): Promise<WayCheck>;
-  /** Of this gateway. */
-  statistics(request: { days: number }): Promise<WayStatistics>;
-  /** From reports that came through this gateway. */
-  reported(request: { days: number }): Promise<readonly ReportedWay[]>;
-}

@@ -1,13 +1,6 @@
 /** Procedures about the channels of alarms and the history of alarms; `status.overview` has those of the moment. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { AlertsService } from './alerts-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly alarms: AlertsService;
-  }
-}
 
 const SECRET_CHARS_MIN = 24; // With `whsec_` in front still 100 bits.
 const FILE_BASE64_MAX = 500_000; // Some certificates.

@@ -6,13 +6,26 @@ import {
   alarmChannelsDecider,
 } from '#domain/admin/operators/alert-channels.ts';
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import type { AlarmRecord } from './alarm-book.ts';
 import { openWebhook, type Webhook } from './alarm-couriers.ts';
-import type { AlarmWatch } from './alarm-watch.ts';
-import type { AlertsService, ChannelRequest } from './alerts-types.ts';
+import type { AlarmWatch, ChannelHealth } from './alarm-watch.ts';
+
+export type ChannelRow = Omit<AlarmChannel, 'sealed'> & ChannelHealth;
+
+export type PastAlarm = AlarmRecord['alarm'] & Pick<AlarmRecord, 'sinceMs' | 'endedAtMs'>;
+
+export interface ChannelRequest extends Pick<AlarmChannel, 'name' | 'kind' | 'least'> {
+  /** Of a webhook its whole address. Absent: it stays, with its secret and its CAs. */
+  readonly target?: string | undefined;
+  /** Signs the requests of a webhook. It is never carried over to another address. */
+  readonly secret?: string | undefined;
+  /** Of a webhook: a file (PEM, DER or P7B) of the CAs that its certificate must be from. Null: the built-in ones. */
+  readonly trusted?: { readonly base64: string } | null | undefined;
+}
 
 export interface AlarmsDeps extends ServiceDeps {
   readonly alarmWatch: AlarmWatch;
@@ -24,7 +37,9 @@ const TRUST_CHARS_MAX = 12_000; // Four large certificates; they are sealed with
 
 const malformed = (text: string): AdminRefusal => new AdminRefusal('malformed', text);
 
-export function alertsService(deps: AlarmsDeps): AlertsService {
+export type AlertsService = ReturnType<typeof alertsService>;
+
+export function alertsService(deps: AlarmsDeps) {
   const { models, alarmWatch } = deps;
   function named(name: string): AlarmChannel {
     const channel = models.alarmChannels.all().find((item) => item.name === name);
@@ -35,14 +50,15 @@ export function alertsService(deps: AlarmsDeps): AlertsService {
     );
   }
   return {
-    channels: async () =>
+    channels: async (): Promise<readonly ChannelRow[]> =>
       models.alarmChannels.all().map((channel) => {
         const { name, kind, target, least } = channel;
         // What was sent, and what failed, is not in the log.
         const health = deps.past ? { sentAtMs: null, failure: null } : alarmWatch.health(channel);
         return { name, kind, target, least, ...health };
       }),
-    async setChannel(request, by) {
+    /** Adds it, or changes the one of this name. */
+    async setChannel(request: ChannelRequest, by: Actor) {
       const { name, kind, least } = request;
       const destination = await destinationOf(deps, request).catch((error: Error) => {
         throw toRefusal(error);
@@ -56,12 +72,16 @@ export function alertsService(deps: AlarmsDeps): AlertsService {
         by,
       );
     },
-    async removeChannel(request, by) {
+    async removeChannel(request: { name: string }, by: Actor) {
       const command = { type: 'RemoveAlarmChannel', name: named(request.name).name, at: by.atMs } as const;
       await perform(deps, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
     },
-    test: async ({ name }) => ({ problem: await alarmWatch.test(named(name)) }),
-    history: async () =>
+    /** From this gateway. `problem` null: it was sent. */
+    test: async ({ name }: { name: string }): Promise<{ readonly problem: string | null }> => ({
+      problem: await alarmWatch.test(named(name)),
+    }),
+    /** Newest first. */
+    history: async (): Promise<readonly PastAlarm[]> =>
       alarmWatch
         .history()
         .map(({ alarm, sinceMs, endedAtMs }) => ({ ...alarm, sinceMs, endedAtMs }))

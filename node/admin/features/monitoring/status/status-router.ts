@@ -1,14 +1,8 @@
 /** Procedures about the gateway's health: what runs, what waits, what is wrong and what to do. */
 
 import { read, router } from '#node/admin/server/api/trpc.ts';
-import type { GatewayStatus, StatusService } from './status-types.ts';
+import type { GatewayStatus } from './status-types.ts';
 import { toldAlarms } from './told-alarms.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly status: StatusService;
-  }
-}
 
 /** Every operator sees the alarms, but not whose keys and certificates they are about. */
 function withoutOwners(status: GatewayStatus): GatewayStatus {

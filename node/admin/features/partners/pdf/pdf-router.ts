@@ -14,13 +14,6 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { PdfService } from './pdf-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly pdf: PdfService;
-  }
-}
 
 const ADDRESS_CHARS_MAX = 320;
 const recipient = line(ADDRESS_CHARS_MAX).min(3);

@@ -5,13 +5,16 @@ import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-acce
 import {
   isAnySender,
   type PdfPair,
+  type PdfPasswordOrigin,
   passwordInForce,
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
-import { PDF_POLICY_STREAM, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import { PDF_POLICY_STREAM, type PdfPolicy, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import { DEFAULT_TEMPLATE, templateDecider, templateStream } from '#domain/partners/pdf/template-record.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   matches,
@@ -20,33 +23,89 @@ import {
   type ServiceDeps,
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import type { PdfPair as Names, PdfPairDetail, PdfPairRow, PdfService, PdfStatistics } from './pdf-types.ts';
+import type { PreviewRequest, TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 
-export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number }): PdfService {
+/** `none`: voided, the next PDF makes a new one. `invited`: a mail waits for the partner's choice. */
+export type PdfPasswordState = 'in-force' | 'expired' | 'none' | 'invited';
+
+export interface PdfPairRow {
+  /** `*` = the password of one recipient for all of our senders. */
+  readonly sender: string;
+  readonly recipient: string;
+  readonly state: PdfPasswordState;
+  /** Of the newest password; null before the first. */
+  readonly origin: PdfPasswordOrigin | null;
+  readonly sinceMs: number | null;
+  /** null: never. */
+  readonly expiresAtMs: number | null;
+  /** How many there have been. */
+  readonly passwords: number;
+  /** Of the partner's account, after wrong passwords; null = not locked. */
+  readonly lockedUntilMs: number | null;
+  readonly lastLoginMs: number | null;
+  /** When the invitation ends, while it is open. */
+  readonly invitedUntilMs: number | null;
+}
+
+export interface PdfPairDetail extends PdfPairRow {
+  readonly language: string | null;
+  /** Newest first; `number` is what `show` asks for. */
+  readonly history: readonly {
+    readonly number: number;
+    readonly origin: PdfPasswordOrigin;
+    readonly sinceMs: number;
+    readonly untilMs: number | null;
+    readonly expiresAtMs: number | null;
+    readonly handedOver: boolean;
+  }[];
+}
+
+export interface PdfStatistics {
+  readonly pairs: number;
+  readonly byState: Readonly<Record<PdfPasswordState, number>>;
+  readonly byOrigin: Readonly<Record<PdfPasswordOrigin, number>>;
+  readonly lockedAccounts: number;
+  readonly openInvitations: number;
+  /** Passwords that came to be, for each of the last 30 days, oldest first; days in UTC. */
+  readonly perDay: readonly { readonly dayMs: number; readonly passwords: number }[];
+}
+
+export interface PairAddresses {
+  readonly sender: string;
+  readonly recipient: string;
+}
+
+export type PdfService = ReturnType<typeof pdfService>;
+
+export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number }) {
   const { pdf } = deps.models;
-  const namesOf = ({ sender, recipient }: Names): Names => ({
+  const namesOf = ({ sender, recipient }: PairAddresses): PairAddresses => ({
     sender: isAnySender(sender) ? sender : addressKey(addressOf(sender)),
     recipient: addressKey(addressOf(recipient)),
   });
-  const known = (names: Names): Names => {
+  const known = (names: PairAddresses): PairAddresses => {
     const { sender, recipient } = namesOf(names);
     if (pdf.pair(sender, recipient).version > 0) return { sender, recipient };
     throw new AdminRefusal('unknown', 'There is no password for this pair.');
   };
   const rows = (): PdfPairRow[] => allPairs(deps).map((pair) => rowOf(deps, pair));
   return {
-    async pairs(request) {
+    async pairs(request: PageRequest): Promise<Page<PdfPairRow>> {
       const found = rows()
         .filter((row) => matches(request.search, row.sender, row.recipient))
         .sort((a, b) => (b.sinceMs ?? Infinity) - (a.sinceMs ?? Infinity));
       return paginate(found, request);
     },
-    async pair(names) {
+    async pair(names: PairAddresses): Promise<PdfPairDetail | null> {
       const { sender, recipient } = namesOf(names);
       const pair = allPairs(deps).find((p) => p.sender === sender && p.recipient === recipient);
       return pair ? detailOf(deps, pair) : null;
     },
-    async show({ number, ...names }, by) {
+    /** The password in clear; recorded with the reason before it is shown. */
+    async show(
+      { number, ...names }: PairAddresses & { number: number },
+      by: Actor,
+    ): Promise<{ readonly password: string }> {
       const { sender, recipient } = known(names);
       const stream = pdfPairStream(sender, recipient);
       const command = { type: 'ShowPdfPassword', password: number, at: by.atMs } as const;
@@ -57,46 +116,52 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       });
       return { password };
     },
-    async reset(names, by) {
+    /** The next PDF makes a new one. */
+    async reset(names: PairAddresses, by: Actor) {
       const { sender, recipient } = known(names);
       const command = { type: 'VoidPdfPassword', by: 'operator', at: by.atMs } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
-    async resendNotice(names, by) {
+    /** Tells the sender the password once more. */
+    async resendNotice(names: PairAddresses, by: Actor) {
       const { sender, recipient } = known(names);
       const command = { type: 'AskPdfNotice', at: by.atMs } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
     },
-    async unlock(names, by) {
+    async unlock(names: PairAddresses, by: Actor) {
       const { sender, recipient } = known(names);
       const command = { type: 'UnlockPdfAccount', at: by.atMs } as const;
       await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, by);
     },
     statistics: async () => statisticsOf(rows(), allPairs(deps), deps.nowMs()),
-    async policy() {
+    /** With the public key that orders to the messenger are signed with: Ed25519, raw, base64url. */
+    async policy(): Promise<{ readonly policy: PdfPolicy; readonly messengerKey: string }> {
       if (deps.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the log.
       const { publicKey } = await deps.keys.signOrder({ data: new Uint8Array(0) }).catch((error: Error) => {
         throw toRefusal(error);
       });
       return { policy: pdf.policy, messengerKey: Buffer.from(publicKey).toString('base64url') };
     },
-    async setPolicy({ policy }, by) {
+    async setPolicy({ policy }: { policy: PdfPolicy }, by: Actor) {
       const hasWebmail = deps.models.webmail.policy.url !== null;
       const command = { type: 'SetPdfPolicy', policy, hasWebmail, at: by.atMs } as const;
       await perform(deps, pdfPolicyDecider, PDF_POLICY_STREAM, command, by);
     },
-    templates: async () => [...pdf.templates()].map(([domain, template]) => ({ domain, template })),
-    async setTemplate({ domain: text, template }, by) {
+    /** By mail domain, `*` for all others. */
+    templates: async (): Promise<readonly { readonly domain: string; readonly template: TemplateRecord }[]> =>
+      [...pdf.templates()].map(([domain, template]) => ({ domain, template })),
+    async setTemplate({ domain: text, template }: { domain: string; template: TemplateRecord }, by: Actor) {
       const domain = templateDomain(deps, text);
       const command = { type: 'SetPdfTemplate', domain, template, at: by.atMs } as const;
       await perform(deps, templateDecider, templateStream(domain), command, by);
     },
-    async preview(request) {
+    /** A template as it would look, saved or not. */
+    async preview(request: PreviewRequest): Promise<TemplatePreview> {
       // Fonts and layout are loaded when somebody looks, not with every start of `web`.
       const { templatePreview } = await import('#node/formats/pdf/preview/template-preview.ts');
       return templatePreview(request, deps.nowMs());
     },
-    async removeTemplate({ domain }, by) {
+    async removeTemplate({ domain }: { domain: string }, by: Actor) {
       const command = { type: 'RemovePdfTemplate', at: by.atMs } as const;
       await perform(deps, templateDecider, templateStream(domain), command, by);
     },

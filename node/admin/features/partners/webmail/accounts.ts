@@ -2,7 +2,7 @@
 
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
   matches,
@@ -19,21 +19,19 @@ import {
   removeSecondStep,
   reopenAccount,
   resetAccount,
+  type WebmailAccountEventRow,
+  type WebmailAccountRow,
+  type WebmailAccountState,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import { messageStatistics } from './message-statistics.ts';
-import type { WebmailService } from './webmail-types.ts';
-
-type AccountMethods = Pick<
-  WebmailService,
-  'accounts' | 'history' | 'resetPassword' | 'reopen' | 'close' | 'removeSecondStep' | 'statistics'
->;
+import type { WebmailStatistics } from './webmail-types.ts';
 
 export interface WebmailDeps extends ServiceDeps {
   readonly traces: ClusterTraces;
 }
 
-export function accountMethods(deps: WebmailDeps): AccountMethods {
+export function accountMethods(deps: WebmailDeps) {
   const { webmail, pdf } = deps.models;
   const fail = (error: Error): never => {
     throw toRefusal(error);
@@ -51,19 +49,26 @@ export function accountMethods(deps: WebmailDeps): AccountMethods {
     await awaitReadModels(deps);
   }
   return {
-    async accounts(request) {
+    async accounts(
+      request: PageRequest & { state: WebmailAccountState | null },
+    ): Promise<Page<WebmailAccountRow>> {
       const { search, state } = request;
       const found = listAccounts(webmail.accounts()).filter(
         (row) => (state === null || row.state === state) && matches(search, row.address),
       );
       return paginate(found, request);
     },
-    history: async ({ address }) => (await accountHistory(deps, addressOf(address)).catch(fail)).reverse(),
-    resetPassword: ({ address }, by) => shown(resetAccount, address, by),
-    reopen: ({ address }, by) => shown(reopenAccount, address, by),
-    close: ({ address }, by) => changed(closeAccount, address, by),
-    removeSecondStep: ({ address }, by) => changed(removeSecondStep, address, by),
-    async statistics() {
+    /** Newest first. */
+    history: async ({ address }: { address: string }): Promise<readonly WebmailAccountEventRow[]> =>
+      (await accountHistory(deps, addressOf(address)).catch(fail)).reverse(),
+    /** No mail is lost with the password before it. */
+    resetPassword: ({ address }: { address: string }, by: Actor) => shown(resetAccount, address, by),
+    /** A closed account: what still lies in the mailbox can be read again. */
+    reopen: ({ address }: { address: string }, by: Actor) => shown(reopenAccount, address, by),
+    close: ({ address }: { address: string }, by: Actor) => changed(closeAccount, address, by),
+    /** What the partner has set up behind the password; the password stays. */
+    removeSecondStep: ({ address }: { address: string }, by: Actor) => changed(removeSecondStep, address, by),
+    async statistics(): Promise<WebmailStatistics> {
       const byState = { invited: 0, told: 0, chosen: 0, closed: 0 };
       for (const { state } of listAccounts(webmail.accounts())) byState[state] += 1;
       const { servers, refusedPosts } = readWebmailState(deps.layout);

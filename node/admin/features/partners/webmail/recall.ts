@@ -1,10 +1,10 @@
 /** Takes back an unread letter for an operator, who names the mail and the recipient as its trace does. */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import type { WebmailService } from './webmail-types.ts';
 import { type RecallAnswer, recallLetter } from '#node/partners/webmail-accounts/recall-message.ts';
 
 const REFUSALS: Readonly<Record<Exclude<RecallAnswer, 'asked'>, string>> = {
@@ -14,12 +14,11 @@ const REFUSALS: Readonly<Record<Exclude<RecallAnswer, 'asked'>, string>> = {
   gone: 'It is not in the mailbox any more.',
 };
 
-export function recallMethods(
-  deps: ServiceDeps & { readonly traces: Pick<ClusterTraces, 'get'> },
-): Pick<WebmailService, 'recall'> {
+export function recallMethods(deps: ServiceDeps & { readonly traces: Pick<ClusterTraces, 'get'> }) {
   const { traces, settings } = deps;
   return {
-    async recall({ spoolId, recipient }, by: Actor) {
+    /** Of an unread letter; its sender is told what became of it when the servers have answered. */
+    async recall({ spoolId, recipient }: { spoolId: string; recipient: string }, by: Actor) {
       const wanted = addressKey(addressOf(recipient));
       const { mail } = await traces.get(spoolId);
       const isWanted = (address: string): boolean => addressKey(address) === wanted;

@@ -13,13 +13,6 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { WebmailService } from './webmail-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly webmail: WebmailService;
-  }
-}
 
 const name = line(40);
 const address = line(320).min(3);

@@ -1,5 +1,6 @@
 /** Webmail for the management: from the read model; changes by the deciders. */
 
+import type { WebmailPolicy } from '#domain/partners/webmail/webmail-policy.ts';
 import { WEBMAIL_POLICY_STREAM, webmailPolicyDecider } from '#domain/partners/webmail/webmail-policy.ts';
 import {
   type WebmailServerCommand,
@@ -13,9 +14,11 @@ import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import { accountMethods, type WebmailDeps } from './accounts.ts';
 import { recallMethods } from './recall.ts';
-import type { WebmailService } from './webmail-types.ts';
+import type { WebmailServerRow } from './webmail-types.ts';
 
-export function webmailService(deps: WebmailDeps): WebmailService {
+export type WebmailService = ReturnType<typeof webmailService>;
+
+export function webmailService(deps: WebmailDeps) {
   const { models, keys, layout } = deps;
   const sealed = (secret: string): Promise<string> =>
     keys
@@ -29,13 +32,14 @@ export function webmailService(deps: WebmailDeps): WebmailService {
   return {
     ...accountMethods(deps),
     ...recallMethods(deps),
-    async servers() {
+    async servers(): Promise<readonly WebmailServerRow[]> {
       const found = new Map(readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]));
       return models.webmail.servers().map(({ name, host, port, since }) => {
         return { name, host, port, sinceMs: since, health: found.get(name) ?? null };
       });
     },
-    async addServer({ name, token: text }, by) {
+    /** `token`: as the server has shown it. */
+    async addServer({ name, token: text }: { name: string; token: string }, by: Actor) {
       const token = readToken(text);
       if (!token)
         throw new AdminRefusal('malformed', 'This is not the whole token that the webmail server has shown.');
@@ -48,9 +52,10 @@ export function webmailService(deps: WebmailDeps): WebmailService {
       };
       await send(name, { type: 'AddWebmailServer', name, server, at: by.atMs }, by);
     },
-    removeServer: ({ name }, by) => send(name, { type: 'RemoveWebmailServer', at: by.atMs }, by),
-    policy: async () => models.webmail.policy,
-    async setPolicy({ policy }, by) {
+    removeServer: ({ name }: { name: string }, by: Actor) =>
+      send(name, { type: 'RemoveWebmailServer', at: by.atMs }, by),
+    policy: async (): Promise<WebmailPolicy> => models.webmail.policy,
+    async setPolicy({ policy }: { policy: WebmailPolicy }, by: Actor) {
       const command = { type: 'SetWebmailPolicy', policy, at: by.atMs } as const;
       await perform(deps, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, by);
     },

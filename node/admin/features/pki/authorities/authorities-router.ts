@@ -1,13 +1,6 @@
 /** Procedures about our own certification authorities. */
 import { z } from 'zod';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { AuthoritiesService } from './authorities-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly authorities: AuthoritiesService;
-  }
-}
 
 const FILE_BASE64_MAX = 1024 * 1024; // A key with its chain is below 20 KB.
 const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root for many years.

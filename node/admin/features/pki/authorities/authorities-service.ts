@@ -1,7 +1,7 @@
 /** Our own certification authorities, from the read models and the log. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { linesOfCrl } from '#domain/pki/certificates/authority.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type AuthorityPurpose, linesOfCrl } from '#domain/pki/certificates/authority.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
   clockOf,
@@ -15,15 +15,22 @@ import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x5
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { AuthoritiesDeps } from './authorities-deps.ts';
-import type { AuthoritiesService, AuthorityRow } from './authorities-types.ts';
+import type { AuthorityRow } from './authorities-types.ts';
 import { companyRootMethods } from './company-root.ts';
 import { rootKeyMethods } from './root-key.ts';
 import { undecidedMethods } from './undecided-authorities.ts';
 
-export function authoritiesService(deps: AuthoritiesDeps): AuthoritiesService {
+export type AuthoritiesService = ReturnType<typeof authoritiesService>;
+
+export function authoritiesService(deps: AuthoritiesDeps) {
   return {
+    /** The root first. */
     list: () => listAuthorities(deps),
-    async createIssuing({ purpose }, by) {
+    /**
+     * Makes the next authority below the root; it issues from now on, and the first time one for the other purpose comes
+     * along. Gives the ids. `conflict` when another gateway does so at the same time.
+     */
+    async createIssuing({ purpose }: { purpose: AuthorityPurpose }, by: Actor): Promise<readonly string[]> {
       const made = await deps.authority.createIssuing(purpose, metaOf(by)).catch((error: Error) => {
         throw errorCode(error) === 'no-such-key' ? rootKeyAway() : toRefusal(error);
       });

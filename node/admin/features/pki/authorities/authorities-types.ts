@@ -1,7 +1,5 @@
 /** Our own certification authorities for the management: what there is, and what is made below the root. */
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
-import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export interface AuthorityRow {
   readonly authorityId: string;
@@ -38,34 +36,6 @@ export interface UndecidedAuthority {
   readonly mails: number;
   readonly firstAtMs: number;
   readonly lastAtMs: number;
-}
-
-export interface AuthoritiesService {
-  /** The root first. */
-  list(): Promise<readonly AuthorityRow[]>;
-  /**
-   * Makes the next authority below the root; it issues from now on, and the first time one for the other purpose comes
-   * along. Gives the ids. `conflict` when another gateway does so at the same time.
-   */
-  createIssuing(request: { purpose: AuthorityPurpose }, by: Actor): Promise<readonly string[]>;
-  /** The root's private key as a PKCS#12 file; it stays here. Two persons may have to agree. */
-  saveKey(request: { password: string }, by: Actor): Promise<ExportedFile>;
-  /** Destroys the root's private key on all gateways. The file has to hold it. */
-  removeKey(request: KeyFileRequest, by: Actor): Promise<void>;
-  /** The key is in the memory of this gateway until the time that is given. */
-  lendKey(request: KeyFileRequest, by: Actor): Promise<{ readonly untilMs: number }>;
-  /** As this gateway has seen them with mail; the latest first. */
-  undecided(): Promise<readonly UndecidedAuthority[]>;
-  /** `id` may be shortened. What is refused vouches for nobody, whoever stands above it. */
-  decide(request: { id: string; trust: 'trusted' | 'distrusted' }, by: Actor): Promise<void>;
-  /** A request (PKCS#10, PEM) for a person's certificate by another authority; its answer is imported. */
-  requestForPerson(request: { address: string }, by: Actor): Promise<{ readonly pem: string }>;
-  /** Requests for authorities below somebody else's root that wait for an answer. */
-  requests(): Promise<readonly WaitingRequest[]>;
-  requestAuthority(by: Actor): Promise<WaitingRequest>;
-  dropRequest(request: { authorityId: string }, by: Actor): Promise<void>;
-  /** The certificate that somebody else signed, with those above it: PEM, DER or P7B. */
-  installAuthority(request: { bytes: Uint8Array }, by: Actor): Promise<{ readonly authorityId: string }>;
 }
 
 export interface KeyFileRequest {

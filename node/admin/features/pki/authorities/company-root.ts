@@ -2,29 +2,27 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type AuthorityRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, metaOf, perform, refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import type { AuthoritiesDeps } from './authorities-deps.ts';
-import type { AuthoritiesService, WaitingRequest } from './authorities-types.ts';
+import type { WaitingRequest } from './authorities-types.ts';
 
 const waiting = ({ authorityId, request }: AuthorityRequest): WaitingRequest => ({
   authorityId,
   pem: requestPem(fromBase64Url(request)),
 });
 
-export function companyRootMethods(
-  deps: AuthoritiesDeps,
-): Pick<
-  AuthoritiesService,
-  'requests' | 'requestForPerson' | 'requestAuthority' | 'dropRequest' | 'installAuthority'
-> {
+export function companyRootMethods(deps: AuthoritiesDeps) {
   const { authority, ledger } = deps;
   return {
-    requests: async () => (await readIssuing({ ledger })).state.requests.map(waiting),
-    async requestForPerson(request, by) {
+    /** Requests for authorities below somebody else's root that wait for an answer. */
+    requests: async (): Promise<readonly WaitingRequest[]> =>
+      (await readIssuing({ ledger })).state.requests.map(waiting),
+    /** A request (PKCS#10, PEM) for a person's certificate by another authority; its answer is imported. */
+    async requestForPerson(request: { address: string }, by: Actor): Promise<{ readonly pem: string }> {
       const address = addressOf(request.address);
       const name = deps.models.people.person(address)?.name ?? '';
       const done = await authority.requestForPerson({ address, name }, metaOf(by)).catch((error: Error) => {
@@ -36,17 +34,21 @@ export function companyRootMethods(
       await awaitReadModels(deps);
       return { pem: requestPem(done.request) };
     },
-    async requestAuthority(by) {
+    async requestAuthority(by: Actor): Promise<WaitingRequest> {
       const request = await authority.requestAuthority(metaOf(by)).catch((error: Error) => {
         throw toRefusal(error);
       });
       return waiting(request);
     },
-    async dropRequest({ authorityId }, by) {
+    async dropRequest({ authorityId }: { authorityId: string }, by: Actor) {
       const command = { type: 'DropAuthorityRequest' as const, authorityId, at: by.atMs };
       await perform(deps, issuingDecider, ISSUING_STREAM, command, by);
     },
-    async installAuthority({ bytes }, by) {
+    /** The certificate that somebody else signed, with those above it: PEM, DER or P7B. */
+    async installAuthority(
+      { bytes }: { bytes: Uint8Array },
+      by: Actor,
+    ): Promise<{ readonly authorityId: string }> {
       const certificates = certificatesInFile(bytes);
       if (certificates.length === 0) {
         throw new AdminRefusal('malformed', 'There is no certificate in this file.');

@@ -7,13 +7,6 @@ import {
   VALIDITY_DAYS_MIN,
 } from '#domain/pki/certificates/certificate-profile.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { IssuanceService } from './issuance-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly issuance: IssuanceService;
-  }
-}
 
 const domain = line(253).min(1);
 const perMinute = z.number().int().min(1).max(10_000).nullable().default(null);

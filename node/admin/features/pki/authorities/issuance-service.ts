@@ -3,6 +3,7 @@
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
   ALL_DOMAINS,
+  type CertificateProfile,
   certificateProfileDecider,
   profileStream,
 } from '#domain/pki/certificates/certificate-profile.ts';
@@ -13,15 +14,36 @@ import {
   reissueDecider,
 } from '#domain/pki/certificates/reissue.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import { peopleToReissue } from '#projections/reissue-work.ts';
-import type { IssuanceService, ProfileRow, ReissueProgress } from './issuance-types.ts';
 
-export function issuanceService(deps: ServiceDeps): IssuanceService {
+export interface ProfileRow {
+  /** `*`: all domains without a profile of their own. */
+  readonly domain: string;
+  readonly profile: CertificateProfile;
+}
+
+export interface ReissueProgress {
+  readonly state: Exclude<Reissue['status'], 'none'>;
+  readonly plan: ReissuePlan;
+  readonly people: number;
+  readonly done: number;
+  readonly begunAtMs: number;
+  readonly endedAtMs: number | null;
+  /** Paused after the first stage, to look at the result. */
+  readonly afterFirst: boolean;
+  readonly cancelled: boolean;
+  /** Told at the end. */
+  readonly failed: readonly { readonly address: string; readonly why: string }[];
+}
+
+export type IssuanceService = ReturnType<typeof issuanceService>;
+
+export function issuanceService(deps: ServiceDeps) {
   const { ledger, models } = deps;
   const stateNow = async (): Promise<Reissue> =>
     foldStream(reissueDecider, await ledger.readStream(REISSUE_STREAM));
@@ -31,7 +53,7 @@ export function issuanceService(deps: ServiceDeps): IssuanceService {
     perform(deps, reissueDecider, REISSUE_STREAM, command, by);
 
   return {
-    async profiles() {
+    async profiles(): Promise<readonly ProfileRow[]> {
       const domains = [ALL_DOMAINS, ...[...models.people.domains()].map(({ domain }) => domain)];
       const rows = await Promise.all(
         domains.map(async (domain): Promise<ProfileRow[]> => {
@@ -42,7 +64,7 @@ export function issuanceService(deps: ServiceDeps): IssuanceService {
       );
       return rows.flat();
     },
-    async setProfile({ domain, profile }, by) {
+    async setProfile({ domain, profile }: ProfileRow, by: Actor) {
       if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
       const { organization } = profile;
       if (organization && !isOrganizationIdentifier(organization.identifier)) {
@@ -54,16 +76,19 @@ export function issuanceService(deps: ServiceDeps): IssuanceService {
       const command = { type: 'SetCertificateProfile' as const, domain, profile, at: by.atMs };
       await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
     },
-    async removeProfile({ domain }, by) {
+    async removeProfile({ domain }: { domain: string }, by: Actor) {
       const command = { type: 'RemoveCertificateProfile' as const, at: by.atMs };
       await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
     },
-    async reissue() {
+    /** The one under way, or the last one; null: there was none. */
+    async reissue(): Promise<ReissueProgress | null> {
       const state = await stateNow();
       return state.status === 'none' ? null : progressOf(state, left);
     },
-    countReissue: async ({ scope }) => left(scope, Number.POSITIVE_INFINITY),
-    async beginReissue(plan, by) {
+    /** How many people it would be for. */
+    countReissue: async ({ scope }: Pick<ReissuePlan, 'scope'>) => left(scope, Number.POSITIVE_INFINITY),
+    /** Two persons may have to agree. */
+    async beginReissue(plan: ReissuePlan, by: Actor) {
       const { scope } = plan;
       const { people: issues } = (await readIssuing({ ledger })).state;
       if (scope.kind === 'authority' && scope.authorityId === issues) {
@@ -79,13 +104,14 @@ export function issuanceService(deps: ServiceDeps): IssuanceService {
         tell({ type: 'BeginReissue', plan, people, at: by.atMs }, by),
       );
     },
-    async pauseReissue(by) {
+    async pauseReissue(by: Actor) {
       await tell({ type: 'PauseReissue', after: 'operator', at: by.atMs }, by);
     },
-    async resumeReissue({ perMinute }, by) {
+    async resumeReissue({ perMinute }: { perMinute: number | null }, by: Actor) {
       await tell({ type: 'ResumeReissue', perMinute, at: by.atMs }, by);
     },
-    async cancelReissue(by) {
+    /** What was issued stays; nothing more is revoked. */
+    async cancelReissue(by: Actor) {
       const state = await stateNow();
       const done = state.status === 'none' ? 0 : progressOf(state, left).done;
       await tell({ type: 'EndReissue', done, failed: [], cancelled: true, at: by.atMs }, by);

@@ -1,13 +1,6 @@
 /** Procedures about authorities of others that issue our people's certificates by themselves. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { IssuersService } from './issuers-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly issuers: IssuersService;
-  }
-}
 
 const domain = line(253).min(1);
 

@@ -12,7 +12,7 @@ import {
 } from '#domain/pki/certificates/external-issuers.ts';
 import type { ExternalRequest } from '#domain/pki/certificates/external-request.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
   metaOf,
@@ -25,9 +25,37 @@ import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
-import { askIssuer } from '#node/pki/ca/external-enrolment.ts';
+import { askIssuer, type IssuerEnd } from '#node/pki/ca/external-enrolment.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { IssuerChange, IssuerRow, IssuersService } from './issuers-types.ts';
+
+export interface IssuerRow extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
+  readonly user: string | null;
+  /** With ACME: the mail address that the authority has of the gateway. */
+  readonly contact: string | null;
+  /** With EST: when the certificate ends that the gateway shows in TLS; null: it shows none. */
+  readonly identityUntilMs: number | null;
+  /** People with a certificate by it that is good today. */
+  readonly issued: number;
+  /** People who wait for one. */
+  readonly waiting: number;
+  /** Whom it refused, and what keeps it from answering; some of them. */
+  readonly problems: readonly { readonly address: string; readonly why: string }[];
+  /** How many `problems` does not name; absent: none. */
+  readonly moreProblems?: number;
+}
+
+export interface IssuerChange extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
+  /** Null: none. */
+  readonly user: string | null;
+  /** Absent: the one that this user has at this server already. */
+  readonly password?: string | undefined;
+  /** With ACME only. Null: none. */
+  readonly contact: string | null;
+  /** With EST only: certificate and private key (PEM) to show in TLS. Absent: what this server has been shown already. */
+  readonly identity?: string | null | undefined;
+}
+
+export type IssuerOutcome = Exclude<IssuerEnd, { kind: 'not-possible' }>;
 
 const PROBLEMS_SHOWN_MAX = 20;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
@@ -37,7 +65,9 @@ interface Deps extends ServiceDeps {
   readonly nowMs: () => number;
 }
 
-export function issuersService(deps: Deps): IssuersService {
+export type IssuersService = ReturnType<typeof issuersService>;
+
+export function issuersService(deps: Deps) {
   const { models, keys } = deps;
   const { externalIssuing } = models;
 
@@ -85,8 +115,9 @@ export function issuersService(deps: Deps): IssuersService {
   }
 
   return {
-    list: async () => externalIssuing.issuers.map((issuer) => rowOf(deps, issuer)),
-    async set(change, by) {
+    list: async (): Promise<readonly IssuerRow[]> =>
+      externalIssuing.issuers.map((issuer) => rowOf(deps, issuer)),
+    async set(change: IssuerChange, by: Actor) {
       const { domain, protocol, trust } = change;
       if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
       const url = CONNECTORS[protocol].addressOf(change.url);
@@ -109,11 +140,12 @@ export function issuersService(deps: Deps): IssuersService {
       const command = { type: 'SetExternalIssuer', ...issuer, at: by.atMs } as const;
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
-    async remove({ domain }, by) {
+    async remove({ domain }: { domain: string }, by: Actor) {
       const command = { type: 'RemoveExternalIssuer', domain, at: by.atMs } as const;
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
-    async request(request, by) {
+    /** Asks for a person's certificate now, and puts it to use. */
+    async request(request: { address: string }, by: Actor): Promise<IssuerOutcome> {
       const address = addressOf(request.address);
       const issuer = issuerOfAddress(externalIssuing.issuers, address);
       if (!issuer) {

@@ -1,11 +1,12 @@
 /** The root's private key in a safe, for the management. */
 
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, metaOf, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';
 import type { AuthoritiesDeps } from './authorities-deps.ts';
-import type { AuthoritiesService } from './authorities-types.ts';
+import type { KeyFileRequest } from './authorities-types.ts';
 
 const WORDS: Readonly<Record<RootKeyRefusal, string>> = {
   unknown: 'There is no root yet.',
@@ -14,9 +15,7 @@ const WORDS: Readonly<Record<RootKeyRefusal, string>> = {
   'another-key': 'This file does not hold the private key of the root.',
 };
 
-export function rootKeyMethods(
-  deps: AuthoritiesDeps,
-): Pick<AuthoritiesService, 'saveKey' | 'removeKey' | 'lendKey'> {
+export function rootKeyMethods(deps: AuthoritiesDeps) {
   const { rootKey } = deps.authority;
 
   async function done<T>(running: Promise<RootKeyResult<T>>): Promise<T> {
@@ -31,7 +30,8 @@ export function rootKeyMethods(
   const isAway = (): boolean => [...deps.models.authorities.authorities()].some(({ keyIsAway }) => keyIsAway);
 
   return {
-    async saveKey({ password }, by: Actor) {
+    /** The root's private key as a PKCS#12 file; it stays here. Two persons may have to agree. */
+    async saveKey({ password }: { password: string }, by: Actor): Promise<ExportedFile> {
       if (isAway()) throw new AdminRefusal('not-allowed', WORDS['key-is-away']);
       const action = { act: 'take-root-key', about: {} } as const;
       return withApproval(deps, action, by, async () => {
@@ -39,10 +39,12 @@ export function rootKeyMethods(
         return { fileName: 'root-key.p12', mediaType: 'application/x-pkcs12', bytes };
       });
     },
-    async removeKey(file, by) {
+    /** Destroys the root's private key on all gateways. The file has to hold it. */
+    async removeKey(file: KeyFileRequest, by: Actor) {
       await done(rootKey.remove(file, metaOf(by)));
     },
-    async lendKey(file, by) {
+    /** The key is in the memory of this gateway until the time that is given. */
+    async lendKey(file: KeyFileRequest, by: Actor): Promise<{ readonly untilMs: number }> {
       return { untilMs: await done(rootKey.lend(file, metaOf(by))) };
     },
   };

@@ -2,19 +2,21 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
 import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import type { AuthoritiesDeps } from './authorities-deps.ts';
-import type { AuthoritiesService, UndecidedAuthority } from './authorities-types.ts';
+import type { UndecidedAuthority } from './authorities-types.ts';
 
-export function undecidedMethods(deps: AuthoritiesDeps): Pick<AuthoritiesService, 'undecided' | 'decide'> {
+export function undecidedMethods(deps: AuthoritiesDeps) {
   return {
-    undecided: async () => (await undecidedIn(deps)).map(rowOf),
-    async decide({ id, trust }, by) {
+    /** As this gateway has seen them with mail; the latest first. */
+    undecided: async (): Promise<readonly UndecidedAuthority[]> => (await undecidedIn(deps)).map(rowOf),
+    /** `id` may be shortened. What is refused vouches for nobody, whoever stands above it. */
+    async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, by: Actor) {
       const all = await undecidedIn(deps);
       const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], one: item }));
       const { one: item } = resolveShortId(id, candidates, 'No such authority waits for a decision.');

@@ -2,12 +2,14 @@
  * One page of all certificates and keys. What is asked for is found in the read models' own facts; only the rows that are
  * shown are judged, so a page costs nearly the same with a hundred certificates and with a hundred thousand.
  */
+
+import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowDeps } from './certificate-rows.ts';
-import type { CertificateRow, CertificatesService } from './certificates-types.ts';
+import type { CertificateRow } from './certificates-types.ts';
 import { ownAuthorities } from './known-certificates.ts';
 
 /** With what it can be sorted by. */
@@ -17,11 +19,16 @@ type Entry = { readonly address: string; readonly notAfterMs: number | null } & 
   | { readonly ownKey: OwnKey }
 );
 
+export interface CertificateListRequest extends PageRequest {
+  readonly kind: CertificateRow['kind'] | null;
+  readonly technology: CertificateRow['technology'] | null;
+}
+
 export async function listCertificates(
   { models }: ServiceDeps,
-  request: Parameters<CertificatesService['list']>[0],
+  request: CertificateListRequest,
   deps: RowDeps,
-): ReturnType<CertificatesService['list']> {
+): Promise<Page<CertificateRow>> {
   const { kind, technology } = request;
   const finds = finder(request.search);
   const found = new LastFound(request.order ? Infinity : (request.page + 1) * request.pageRows);

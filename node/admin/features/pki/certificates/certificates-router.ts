@@ -17,13 +17,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
-import type { CertificatesService, ExportedFile } from './certificates-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly certificates: CertificatesService;
-  }
-}
+import type { ExportedFile } from './certificates-types.ts';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024; // 5,000 certificates in one file; more come in several.
 const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;

@@ -8,6 +8,7 @@ import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
@@ -21,14 +22,14 @@ import {
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { endingsOf, isRoutine } from '#node/pki/ca/expiries.ts';
+import { type EndingRow, endingsOf, isRoutine } from '#node/pki/ca/expiries.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
 import { exportFile } from './certificate-export.ts';
 import { importFile, previewFile } from './certificate-import.ts';
-import { listCertificates } from './certificate-list.ts';
+import { type CertificateListRequest, listCertificates } from './certificate-list.ts';
 import {
   certificateRow,
   chainOf,
@@ -37,7 +38,12 @@ import {
   type RowDeps,
   serialAndSubject,
 } from './certificate-rows.ts';
-import type { CertificateDetail, CertificateRow, CertificatesService } from './certificates-types.ts';
+import type {
+  CertificateDetail,
+  CertificateRow,
+  RecoverableKey,
+  RevocationReason,
+} from './certificates-types.ts';
 import { listConflicts } from './conflicts.ts';
 import { createKeys } from './create-keys.ts';
 import { exportMany } from './export-many.ts';
@@ -60,7 +66,9 @@ export interface CertificatesDeps extends ServiceDeps {
   readonly authority: CertificateAuthority;
 }
 
-export function certificatesService(deps: CertificatesDeps): CertificatesService {
+export type CertificatesService = ReturnType<typeof certificatesService>;
+
+export function certificatesService(deps: CertificatesDeps) {
   const { models } = deps;
   const rowParts = (): RowDeps => {
     const nowMs = clockOf(deps);
@@ -80,15 +88,36 @@ export function certificatesService(deps: CertificatesDeps): CertificatesService
     };
   };
   return {
-    list: (request) => listCertificates(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
-    get: (id) => detailOf(deps, id, rowParts()),
-    look: (request) => previewFile(deps, request, clockOf(deps)),
-    import: (request, by) => importFile(deps, request, by),
-    export: (request) => exportFile(deps, request),
-    exportMany: (request) => exportMany(deps, request, clockOf(deps)),
-    exportPrivate: (request, by) => exportPrivateKey(deps, request, by),
-    conflicts: (request) => listConflicts(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
-    async endings({ days, whose, routine, search, ...request }) {
+    list: (request: CertificateListRequest) =>
+      listCertificates(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
+    get: (id: string) => detailOf(deps, id, rowParts()),
+    /** What `import` would find, without recording anything: to compare fingerprints before trust is given. */
+    look: (request: { fileName: string; bytes: Uint8Array; password: string }) =>
+      previewFile(deps, request, clockOf(deps)),
+    /**
+     * Imports whatever is in the file (PEM, DER, P7B, PKCS#12, OpenPGP armoured or binary); found out by content.
+     * An entry that is refused does not stop the others. Rejects with `wrong-password` when a password is needed or
+     * wrong, `malformed` when nothing at all could be read. `fileName` is for messages only.
+     */
+    import: importFile.bind(null, deps),
+    export: exportFile.bind(null, deps),
+    /** Public parts of all whose address has this text in it, a domain for example; what cannot be used now is left out. */
+    exportMany: (request: { search: string; kind: 'own' | 'partner' }) =>
+      exportMany(deps, request, clockOf(deps)),
+    /** With the private key, in the one format that its kind has. It is recorded, and may need a second person's consent. */
+    exportPrivate: exportPrivateKey.bind(null, deps),
+    conflicts: (request: PageRequest) =>
+      listConflicts(deps, request, { ...rowParts(), timeoutMs: LIST_TIMEOUT_MS }),
+    /** What ends within so many days, or ended lately; the first to end first. `routine`: also what renews itself. */
+    async endings({
+      days,
+      whose,
+      routine,
+      search,
+      ...request
+    }: PageRequest & { days: number; whose: 'all' | 'ours' | 'partners'; routine: boolean }): Promise<
+      Page<EndingRow>
+    > {
       const nowMs = clockOf(deps);
       const untilMs = nowMs + days * DAY_MS;
       const rows = endingsOf(deps, nowMs, untilMs).filter(
@@ -101,26 +130,33 @@ export function certificatesService(deps: CertificatesDeps): CertificatesService
       );
       return paginate(rows, request);
     },
-    async ownerNotices() {
+    /** Whether owners are told by mail what ends and cannot be renewed here. */
+    async ownerNotices(): Promise<{ readonly wanted: boolean }> {
       const { wanted } = foldStream(ownerNoticeDecider, await deps.ledger.readStream(OWNER_NOTICE_STREAM));
       return { wanted };
     },
-    async chooseOwnerNotices({ wanted }, by) {
+    async chooseOwnerNotices({ wanted }: { wanted: boolean }, by: Actor) {
       const command = { type: 'ChooseOwnerNotices' as const, wanted, at: by.atMs };
       await perform(deps, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, by);
     },
-    async recoverable({ address }) {
+    /** All keys that ever opened mail of an address, its own first. */
+    async recoverable({ address }: { address: string }): Promise<readonly RecoverableKey[]> {
       return (await recoverableKeys(deps, addressOf(address))).map(({ row }) => row);
     },
-    recover: (request, by) => recoverKeys(deps, request, by),
-    async setTrust({ id, trust, publicly = false }, by) {
+    /** These keys in one file. Like `exportPrivate`. */
+    recover: recoverKeys.bind(null, deps),
+    /** `publicly`: a trusted OpenPGP key carries the company's word for everybody who gets it; else only for our own people. */
+    async setTrust(
+      { id, trust, publicly = false }: { id: string; trust: 'trusted' | 'distrusted'; publicly?: boolean },
+      by: Actor,
+    ) {
       const known = models.certificates.get(fingerprintOf(id));
       if (known) return trustCertificate(deps, known, trust, by);
       const key = models.partnerKeys.get(fingerprintOf(id));
       if (!key) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
       await trustPartnerKey(deps, key, { trust, publicly }, by);
     },
-    async revoke({ id, reason }, by) {
+    async revoke({ id, reason }: { id: string; reason: RevocationReason }, by: Actor) {
       if (models.certificates.get(fingerprintOf(id))) {
         await mustNotIssueNow(deps, fingerprintOf(id));
         const done = await deps.authority
@@ -133,13 +169,21 @@ export function certificatesService(deps: CertificatesDeps): CertificatesService
       }
       return revokeOpenPgp(deps, fingerprintOf(id), reason, by);
     },
-    renewKey: ({ id }, by) => renewOwnKey(deps, fingerprintOf(id), by),
-    exportRevocation: ({ id }, by) => exportRevocation(deps, fingerprintOf(id), by),
-    chooseProfile: (request, by) => chooseProfile(deps, request, by),
-    assign: (request, by) => assignKey(deps, { ...request, type: 'AssignKey' }, by),
-    unassign: (request, by) => assignKey(deps, { ...request, type: 'UnassignKey' }, by),
-    chooseTagMark: (request, by) => chooseTagMark(deps, request, by),
-    createKeys: (request, by) => createKeys(deps, request, by),
+    /** An OpenPGP key of ours: another subkey to encrypt to, and two more years if the gateway made it. The fingerprint stays. */
+    renewKey: ({ id }: { id: string }, by: Actor) => renewOwnKey(deps, fingerprintOf(id), by),
+    /** Of an OpenPGP key of ours: what tells everybody that it is not to be used any more. It is not revoked by this. */
+    exportRevocation: ({ id }: { id: string }, by: Actor) => exportRevocation(deps, fingerprintOf(id), by),
+    /** Algorithms for a partner: as announced, or a ready-made list whatever was announced. */
+    chooseProfile: chooseProfile.bind(null, deps),
+    /** `to`: an address or a whole domain; the certificate or key need not name it. */
+    assign: (request: { id: string; to: string }, by: Actor) =>
+      assignKey(deps, { ...request, type: 'AssignKey' }, by),
+    unassign: (request: { id: string; to: string }, by: Actor) =>
+      assignKey(deps, { ...request, type: 'UnassignKey' }, by),
+    /** Whether `name+tag@domain` is reached by the keys of `name@domain`. */
+    chooseTagMark: chooseTagMark.bind(null, deps),
+    /** Makes a person's keys now instead of at first need. Gives the new ids. */
+    createKeys: createKeys.bind(null, deps),
   };
 }
 

@@ -2,8 +2,6 @@
 
 import type { TagMark } from '#domain/pki/partners/key-assignments.ts';
 import type { MailForm, ProfileName } from '#domain/pki/partners/partner.ts';
-import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import type { EndingRow } from '#node/pki/ca/expiries.ts';
 
 export interface CertificateRow {
   /** `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */
@@ -161,66 +159,6 @@ export interface ExportedFile {
   readonly fileName: string;
   readonly mediaType: string;
   readonly bytes: Uint8Array;
-}
-
-export interface CertificatesService {
-  list(
-    request: PageRequest & {
-      kind: CertificateRow['kind'] | null;
-      technology: CertificateRow['technology'] | null;
-    },
-  ): Promise<Page<CertificateRow>>;
-  get(id: string): Promise<CertificateDetail | null>;
-  /**
-   * Imports whatever is in the file (PEM, DER, P7B, PKCS#12, OpenPGP armoured or binary); found out by content.
-   * An entry that is refused does not stop the others. Rejects with `wrong-password` when a password is needed or
-   * wrong, `malformed` when nothing at all could be read. `fileName` is for messages only.
-   */
-  /** What `import` would find, without recording anything: to compare fingerprints before trust is given. */
-  look(request: { fileName: string; bytes: Uint8Array; password: string }): Promise<ImportReport>;
-  import(
-    request: { fileName: string; bytes: Uint8Array; password: string },
-    by: Actor,
-  ): Promise<ImportReport>;
-  export(request: { id: string; format: ExportFormat }): Promise<ExportedFile>;
-  /** Public parts of all whose address has this text in it, a domain for example; what cannot be used now is left out. */
-  exportMany(request: { search: string; kind: 'own' | 'partner' }): Promise<ExportedFile>;
-  /** With the private key, in the one format that its kind has. It is recorded, and may need a second person's consent. */
-  exportPrivate(request: { id: string; password: string }, by: Actor): Promise<ExportedFile>;
-  conflicts(request: PageRequest): Promise<Page<Conflict>>;
-  /** What ends within so many days, or ended lately; the first to end first. `routine`: also what renews itself. */
-  endings(
-    request: PageRequest & { days: number; whose: 'all' | 'ours' | 'partners'; routine: boolean },
-  ): Promise<Page<EndingRow>>;
-  /** Whether owners are told by mail what ends and cannot be renewed here. */
-  ownerNotices(): Promise<{ readonly wanted: boolean }>;
-  chooseOwnerNotices(request: { wanted: boolean }, by: Actor): Promise<void>;
-  /** All keys that ever opened mail of an address, its own first. */
-  recoverable(request: { address: string }): Promise<readonly RecoverableKey[]>;
-  /** These keys in one file. Like `exportPrivate`. */
-  recover(
-    request: { address: string; keyIds: readonly string[]; password: string },
-    by: Actor,
-  ): Promise<ExportedFile>;
-  /** `publicly`: a trusted OpenPGP key carries the company's word for everybody who gets it; else only for our own people. */
-  setTrust(
-    request: { id: string; trust: 'trusted' | 'distrusted'; publicly?: boolean },
-    by: Actor,
-  ): Promise<void>;
-  revoke(request: { id: string; reason: RevocationReason }, by: Actor): Promise<void>;
-  /** An OpenPGP key of ours: another subkey to encrypt to, and two more years if the gateway made it. The fingerprint stays. */
-  renewKey(request: { id: string }, by: Actor): Promise<void>;
-  /** Of an OpenPGP key of ours: what tells everybody that it is not to be used any more. It is not revoked by this. */
-  exportRevocation(request: { id: string }, by: Actor): Promise<ExportedFile>;
-  /** Algorithms for a partner: as announced, or a ready-made list whatever was announced. */
-  chooseProfile(request: ProfileChoice, by: Actor): Promise<void>;
-  /** `to`: an address or a whole domain; the certificate or key need not name it. */
-  assign(request: { id: string; to: string }, by: Actor): Promise<void>;
-  unassign(request: { id: string; to: string }, by: Actor): Promise<void>;
-  /** Whether `name+tag@domain` is reached by the keys of `name@domain`. */
-  chooseTagMark(request: { domain: string; mark: TagMark }, by: Actor): Promise<void>;
-  /** Makes a person's keys now instead of at first need. Gives the new ids. */
-  createKeys(request: { address: string; technology: 'smime' | 'openpgp' }, by: Actor): Promise<string[]>;
 }
 
 // ── People and mail domains ─────────────────────────────────────────────────────────────────────────────────────────

@@ -1,14 +1,16 @@
 /** What waits for an operator's word, beside what is in use meanwhile. */
+
+import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { matches, paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
 import { certificateRow, partnerKeyRow, type RowDeps } from './certificate-rows.ts';
-import type { CertificateRow, CertificatesService, Conflict } from './certificates-types.ts';
+import type { CertificateRow, Conflict } from './certificates-types.ts';
 
 export async function listConflicts(
   deps: ServiceDeps,
-  request: Parameters<CertificatesService['conflicts']>[0],
+  request: PageRequest,
   rows: RowDeps,
-): ReturnType<CertificatesService['conflicts']> {
+): Promise<Page<Conflict>> {
   const all = undecidedKeys(deps.models, rows.nowMs).filter(({ address }) =>
     matches(request.search, address),
   );

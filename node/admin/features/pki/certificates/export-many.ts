@@ -8,7 +8,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { kindOf } from './certificate-rows.ts';
-import type { CertificatesService, ExportedFile } from './certificates-types.ts';
+import type { ExportedFile } from './certificates-types.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
 
@@ -16,7 +16,7 @@ const KEYS_MAX = 5_000; // Some 10 MB; an answer to the page is no larger.
 
 export async function exportMany(
   { models }: ServiceDeps,
-  { search, kind }: Parameters<CertificatesService['exportMany']>[0],
+  { search, kind }: { search: string; kind: 'own' | 'partner' },
   nowMs: number,
 ): Promise<ExportedFile> {
   const wanted = search.toLowerCase().replace(/^@/, '');

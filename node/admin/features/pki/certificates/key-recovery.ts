@@ -13,7 +13,7 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import type { CertificatesService, ExportedFile } from './certificates-types.ts';
+import type { ExportedFile } from './certificates-types.ts';
 import { exportName } from './export-name.ts';
 import { passwordFor } from './export-password.ts';
 import { staysInHsm } from './private-export.ts';
@@ -22,7 +22,7 @@ import { type NamedFile, zipOf } from './zip-file.ts';
 
 export async function recoverKeys(
   deps: ServiceDeps,
-  request: Parameters<CertificatesService['recover']>[0],
+  request: { address: string; keyIds: readonly string[]; password: string },
   by: Actor,
 ): Promise<ExportedFile> {
   const address = addressOf(request.address);

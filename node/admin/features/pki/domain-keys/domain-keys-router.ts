@@ -1,13 +1,6 @@
 /** Procedures about the keys of whole mail domains. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DomainKeysService } from './domain-keys-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly domainKeys: DomainKeysService;
-  }
-}
 
 const domain = line(253).min(3);
 

@@ -4,17 +4,32 @@ import { personDecider, personStream } from '#domain/users/person.ts';
 import { createKeys } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { renewOwnKey } from '#node/admin/features/pki/certificates/renew-own-key.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { DomainKeysService, SharedKey } from './domain-keys-types.ts';
 
-export function domainKeysService(
-  deps: ServiceDeps & { readonly authority: CertificateAuthority },
-): DomainKeysService {
+export interface SharedKey {
+  /** As certificates and keys have it: `smime/…` or `openpgp/…`. */
+  readonly id: string;
+  readonly technology: 'smime' | 'openpgp';
+  /** Null: it does not end. */
+  readonly endsAtMs: number | null;
+}
+
+export interface SharedKeys {
+  /** The OpenPGP key that certifies those of people; null: none was needed yet. */
+  readonly company: SharedKey | null;
+  /** Those in use. Earlier ones only open mail. */
+  readonly domains: readonly { readonly domain: string; readonly keys: readonly SharedKey[] }[];
+}
+
+export type DomainKeysService = ReturnType<typeof domainKeysService>;
+
+export function domainKeysService(deps: ServiceDeps & { readonly authority: CertificateAuthority }) {
   const { models } = deps;
   return {
-    async list() {
+    async list(): Promise<SharedKeys> {
       const company = models.ownKeys.companyKey();
       const domains = [...models.people.domains()].map(({ domain }) => ({
         domain,
@@ -25,7 +40,14 @@ export function domainKeysService(
         domains: domains.sort((a, b) => (a.domain < b.domain ? -1 : 1)),
       };
     },
-    async renew({ domain, technology }, by) {
+    /**
+     * The first ones, or new ones: another certificate, or for the same OpenPGP key another subkey to encrypt to. Gives their
+     * ids.
+     */
+    async renew(
+      { domain, technology }: { domain: string; technology: 'smime' | 'openpgp' },
+      by: Actor,
+    ): Promise<string[]> {
       const address = domainOf(domain);
       const present = models.people.person(domainKeysAddress(address))?.openPgp;
       if (technology === 'openpgp' && present && models.ownKeys.get(present.keyId)?.status === 'active') {
@@ -34,7 +56,8 @@ export function domainKeysService(
       }
       return createKeys(deps, { address, technology, isAnew: true }, by);
     },
-    async retire({ domain }, by) {
+    /** The domain does not sign any more, and partners are sent no keys of it. Mail that they encrypt to them is still opened. */
+    async retire({ domain }: { domain: string }, by: Actor) {
       const stream = personStream(domainKeysAddress(domainOf(domain)));
       await perform(deps, personDecider, stream, { type: 'RemovePerson', at: by.atMs }, by);
     },

@@ -1,13 +1,6 @@
 /** Procedures about private keys in hardware security modules. */
 import { z } from 'zod';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { HsmKeysService } from './hsm-keys-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly residentKeys: HsmKeysService;
-  }
-}
 
 const choice = z.strictObject({
   authorities: z.boolean(),

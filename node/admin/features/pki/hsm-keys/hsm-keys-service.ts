@@ -6,7 +6,7 @@ import {
   type KeyResidence,
   keyResidenceDecider,
 } from '#domain/pki/keys/key-storage-policy.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
 import {
   awaitReadModels,
@@ -22,19 +22,19 @@ import { hsmConsole } from '#node/pki/hsm/client.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { handleSearch } from './find-handles.ts';
-import type { HsmKeysService, ResidentKeyRow } from './hsm-keys-types.ts';
+import type { FoundHandles, ResidentKeyRow, ResidentKeys } from './hsm-keys-types.ts';
 import { missingCapability } from './token-capabilities.ts';
 
 const NO_HSM =
   'This gateway has no HSM. Enter it as `hsm` in sealgate.yaml first: docs/guides/hsm.md says how.';
 
-export function hsmKeysService(
-  deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },
-): HsmKeysService {
+export type HsmKeysService = ReturnType<typeof hsmKeysService>;
+
+export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> }) {
   const { models, keys, settings, layout } = deps;
   const hasHsm = settings.hsm !== undefined;
   return {
-    async read() {
+    async read(): Promise<ResidentKeys> {
       const names = new Map((await gatewaysOf(deps)).map(({ node, name }) => [node, name]));
       const use = deps.past ? null : await keys.residentUse({}).catch(() => null);
       const request = use?.asked.map((item) => ({
@@ -48,7 +48,8 @@ export function hsmKeysService(
         use: use && { ...use, asked: request ?? [] },
       };
     },
-    async find() {
+    /** Looks for all these keys in this gateway's token now, as it does by itself from time to time. */
+    async find(): Promise<FoundHandles> {
       if (!hasHsm) throw new AdminRefusal('not-allowed', NO_HSM);
       const found = await handleSearch(deps, Date.now)
         .look('all')
@@ -58,7 +59,8 @@ export function hsmKeysService(
       await awaitReadModels(deps);
       return found;
     },
-    async choose({ authorities, signing, decryption, dkim }, by) {
+    /** Keys that are there already stay where they are. */
+    async choose({ authorities, signing, decryption, dkim }: KeyResidence, by: Actor) {
       const wantsAny = authorities || signing || decryption || dkim;
       if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
         throw new AdminRefusal('not-allowed', NO_HSM);

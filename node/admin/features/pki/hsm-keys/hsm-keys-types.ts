@@ -1,7 +1,6 @@
 /** What the management may do about private keys in hardware security modules (HSM); shapes and errors as in `admin-request.ts`. */
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
 import type { KeyResidence } from '#domain/pki/keys/key-storage-policy.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ResidentUse } from '#node/pki/keys/port.ts';
 
 export interface ResidentKeyRow {
@@ -33,12 +32,4 @@ export interface FoundHandles {
   readonly lacking: number;
   /** It had a handle of them, and its token no longer has them. */
   readonly withdrawn: number;
-}
-
-export interface HsmKeysService {
-  read(): Promise<ResidentKeys>;
-  /** Keys that are there already stay where they are. */
-  choose(request: KeyResidence, by: Actor): Promise<void>;
-  /** Looks for all these keys in this gateway's token now, as it does by itself from time to time. */
-  find(): Promise<FoundHandles>;
 }

@@ -2,13 +2,6 @@
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
-import type { ImportsService } from './imports-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly imports: ImportsService;
-  }
-}
 
 const PART_BASE64_MAX = 12 * 1024 * 1024; // 8 MB and a little; a request takes 15.
 const id = z.uuid();

@@ -9,7 +9,7 @@ import { importFile, previewFile } from '#node/admin/features/pki/certificates/c
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { type ImportJournal, interruptedImports, openJournal } from './import-journal.ts';
-import type { ImportsService, JobEntry } from './imports-types.ts';
+import type { ImportJob, JobEntry, UnfinishedImport } from './imports-types.ts';
 import { csvOf, passwordTable } from './job-tables.ts';
 import { filesInZip, isZip, type ZipFile } from './zip-entries.ts';
 
@@ -31,7 +31,9 @@ interface Job {
   abandoned: NodeJS.Timeout | null;
 }
 
-export function importsService(deps: ServiceDeps): ImportsService {
+export type ImportsService = ReturnType<typeof importsService>;
+
+export function importsService(deps: ServiceDeps) {
   const jobs = new Map<string, Job>();
   const folder = join(deps.layout.web, 'imports');
   const running = new Set<string>(); // SHA-256 of their files.
@@ -47,7 +49,11 @@ export function importsService(deps: ServiceDeps): ImportsService {
   };
 
   return {
-    async upload({ id, offset, bytes }, by) {
+    /** `offset` has to be what was received so far; 0 begins. */
+    async upload(
+      { id, offset, bytes }: { id: string; offset: number; bytes: Uint8Array },
+      by: Actor,
+    ): Promise<{ receivedBytes: number }> {
       if (offset === 0 && !jobs.has(id)) {
         makeRoom(jobs);
         const empty = {
@@ -74,7 +80,17 @@ export function importsService(deps: ServiceDeps): ImportsService {
       job.receivedBytes += bytes.length;
       return { receivedBytes: job.receivedBytes };
     },
-    async start({ id, fileName, password, passwords, look }, by) {
+    /** `passwords`: text of a table with a file name and its password in each line. `look`: nothing is recorded. */
+    async start(
+      {
+        id,
+        fileName,
+        password,
+        passwords,
+        look,
+      }: { id: string; fileName: string; password: string; passwords: Uint8Array; look: boolean },
+      by: Actor,
+    ) {
       const job = jobOf(id);
       if (job.owner !== by.actor) throw new AdminRefusal('conflict', 'This is the import of somebody else.');
       if (job.state !== 'receiving') return; // Asked twice.
@@ -108,7 +124,7 @@ export function importsService(deps: ServiceDeps): ImportsService {
         job.state = 'done';
       });
     },
-    async state({ id, from }) {
+    async state({ id, from }: { id: string; from: number }): Promise<ImportJob> {
       const job = jobs.get(id);
       const counts = { new: 0, imported: 0, 'already-known': 0, refused: 0 };
       if (!job) return { state: 'gone', receivedBytes: 0, files: 0, filesBefore: 0, counts, entries: [] };
@@ -123,8 +139,11 @@ export function importsService(deps: ServiceDeps): ImportsService {
         entries: entries.slice(from, from + ENTRIES_PER_BATCH),
       };
     },
-    unfinished: async () => interruptedImports(folder, Date.now()).filter(({ file }) => !running.has(file)),
-    report: async ({ id }) => csvOf(jobOf(id).entries),
+    /** The latest first. */
+    unfinished: async (): Promise<readonly UnfinishedImport[]> =>
+      interruptedImports(folder, Date.now()).filter(({ file }) => !running.has(file)),
+    /** All entries as a table for a spreadsheet. */
+    report: async ({ id }: { id: string }) => csvOf(jobOf(id).entries),
   };
 }
 

@@ -1,7 +1,6 @@
 /** Thousands of keys and certificates at once: a file that comes in parts, and a job that the page and the command follow. */
 
 import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 /** What became of one entry of one file. */
 export interface JobEntry extends Pick<ImportEntry, 'what' | 'name' | 'outcome' | 'note' | 'id' | 'about'> {
@@ -29,22 +28,4 @@ export interface UnfinishedImport {
   readonly startedAtMs: number;
   /** Files in it that are through. */
   readonly files: number;
-}
-
-export interface ImportsService {
-  /** `offset` has to be what was received so far; 0 begins. */
-  upload(
-    request: { id: string; offset: number; bytes: Uint8Array },
-    by: Actor,
-  ): Promise<{ receivedBytes: number }>;
-  /** `passwords`: text of a table with a file name and its password in each line. `look`: nothing is recorded. */
-  start(
-    request: { id: string; fileName: string; password: string; passwords: Uint8Array; look: boolean },
-    by: Actor,
-  ): Promise<void>;
-  state(request: { id: string; from: number }): Promise<ImportJob>;
-  /** The latest first. */
-  unfinished(): Promise<readonly UnfinishedImport[]>;
-  /** All entries as a table for a spreadsheet. */
-  report(request: { id: string }): Promise<Uint8Array>;
 }

@@ -2,13 +2,6 @@
 import { z } from 'zod';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { KeySearchService } from './key-search-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly keySearch: KeySearchService;
-  }
-}
 
 export const keySearchRouter = router({
   state: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(

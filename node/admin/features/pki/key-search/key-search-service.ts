@@ -1,13 +1,16 @@
 /** The search for partners' keys in the management: its settings from the read models, and questions to the same servers. */
+
 import {
   KEY_SEARCH_STREAM,
+  type KeySearch,
   type KeySource,
   keySearchDecider,
   sourcesFor,
 } from '#domain/pki/partners/key-search.ts';
 import { previewFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
+import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
@@ -17,12 +20,33 @@ import { readableCertificates } from '#node/formats/crypto/x509/certificate-bund
 import type { FoundKeys } from '#node/pki/key-search/lookup-result.ts';
 import { askSource, isKeyServer } from '#node/pki/key-search/sources.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { FoundKey, KeySearchService, SourceFindings } from './key-search-types.ts';
+
+/** A key as a server has it: what it is, and the file to import. */
+export interface FoundKey {
+  readonly entry: ImportEntry;
+  readonly base64: string;
+}
+
+export interface SourceFindings {
+  readonly source: string;
+  /** Why it gave no answer; empty when it did. */
+  readonly problem: string;
+  readonly keys: readonly FoundKey[];
+}
+
+export interface KeySearchState {
+  /** Passwords of users are left out. */
+  readonly search: KeySearch;
+  /** Keys in DNS can be asked for: a resolver that validates is set. */
+  readonly hasResolver: boolean;
+}
 
 const KEYS_MAX = 50; // Of one server; a person looks at them.
-const KNOWN_MAX = 5; // Each costs a request.
+const KNOWN_MAX = 5;
 
-export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort }): KeySearchService {
+export type KeySearchService = ReturnType<typeof keySearchService>; // Each costs a request.
+
+export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort }) {
   const { models, keys, settings } = deps;
   const current = () => models.keySearch.search;
 
@@ -81,7 +105,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
   }
 
   return {
-    async state() {
+    async state(): Promise<KeySearchState> {
       const search = current();
       const sources = search.sources.map((source) =>
         source.kind === 'ldap' && source.user
@@ -90,14 +114,16 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
       );
       return { search: { ...search, sources }, hasResolver: settings.fetch.resolver !== undefined };
     },
-    async set({ search }, by) {
+    /** Passwords in clear; an empty one leaves that of the source with this name and server as it is. */
+    async set({ search }: { search: KeySearch }, by: Actor) {
       const sources = await Promise.all(search.sources.map(sealed)).catch((error: Error) => {
         throw toRefusal(error);
       });
       const command = { type: 'SetKeySearch', search: { ...search, sources }, at: by.atMs } as const;
       await perform(deps, keySearchDecider, KEY_SEARCH_STREAM, command, by);
     },
-    async find({ address: written }) {
+    /** Asks all that may be asked about the address, now; nothing is recorded. */
+    async find({ address: written }: { address: string }): Promise<readonly SourceFindings[]> {
       const address = addressOf(written);
       const sources = sourcesFor(current(), address, ['smime', 'openpgp']);
       return Promise.all(sources.map((source) => allFindingsOf(source, address)));

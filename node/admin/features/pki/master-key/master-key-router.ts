@@ -1,13 +1,6 @@
 /** Procedures about the place of the cluster key. */
 import { z } from 'zod';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { MasterKeyService } from './master-key-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly masterKey: MasterKeyService;
-  }
-}
 
 export const masterKeyRouter = router({
   status: read({ access: 'cluster', roles: 'all', scope: 'gateway', past: true, discloses: 'nothing' }).query(

@@ -4,27 +4,63 @@ import {
   type GatewayToken,
   isGuard,
   KEY_HOME_STREAM,
+  type KeyHome,
   keyHomeDecider,
   missingForTokens,
   surplusTrust,
 } from '#domain/cluster/key-home.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { gatewaysOf } from '#node/admin/server/api/gateways-of.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
-import type { MasterKeyService } from './master-key-types.ts';
+
+export interface MasterKeyStatus {
+  readonly home: KeyHome;
+  /** Under way; null: nothing is. */
+  readonly move: {
+    readonly to: KeyHome;
+    readonly sinceMs: number;
+    readonly by: string;
+    readonly reason: string;
+    /** Values wrapped anew by this gateway; null: another one does it, or it has not begun. */
+    readonly progress: { readonly done: number; readonly of: number } | null;
+    /** What keeps this gateway from going on; empty: nothing. */
+    readonly problem: string;
+  } | null;
+  readonly gateways: readonly {
+    readonly node: string;
+    readonly name: string;
+    /** `pkcs11:` URI; null: it has told none. */
+    readonly token: string | null;
+    /** Of the token's wrapping key, as `sealgate hsm key` shows it. */
+    readonly sha256: string | null;
+  }[];
+  /** Tokens of removed gateways that the token of `gateway` would still give the cluster key to. */
+  readonly surplus: readonly { readonly gateway: string; readonly sha256: string }[];
+  readonly missing: readonly {
+    /** Name of the gateway where it is to be done. */
+    readonly gateway: string;
+    /** What its security officer marks as trusted: the key of another gateway's token. Null: the gateway has no token that will do. */
+    readonly trust: { readonly gateway: string; readonly key: string } | null;
+    /** The mechanism that its token lacks. */
+    readonly lacks?: string;
+    /** `lacks` is a guard that the token ignores: whoever has its PIN could take the cluster key out. */
+    readonly givesKeyAway?: boolean;
+  }[];
+}
 
 const sha256Of = ({ wrappingKey }: GatewayToken): string => keyFingerprint(fromBase64Url(wrappingKey));
 
-export function masterKeyService(
-  deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },
-): MasterKeyService {
+export type MasterKeyService = ReturnType<typeof masterKeyService>;
+
+export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> }) {
   const { ledger, keys, past } = deps;
 
   return {
-    async status() {
+    async status(): Promise<MasterKeyStatus> {
       const [gateways, stored] = await Promise.all([gatewaysOf(deps), ledger.readStream(KEY_HOME_STREAM)]);
       const state = foldStream(keyHomeDecider, stored);
       const started = stored.findLast(({ kind }) => kind === 'ClusterKeyMoveBegun');
@@ -66,7 +102,7 @@ export function masterKeyService(
         })),
       };
     },
-    async move({ to }, by) {
+    async move({ to }: { to: KeyHome }, by: Actor) {
       const gateways = (await gatewaysOf(deps)).map(({ node }) => node);
       const command = { type: 'BeginKeyMove', to, gateways, at: by.atMs } as const;
       await perform(deps, keyHomeDecider, KEY_HOME_STREAM, command, by);

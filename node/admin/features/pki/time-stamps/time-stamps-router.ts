@@ -1,13 +1,6 @@
 /** Procedures about the servers that stamp signatures with the time. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { TimeStampsService } from './time-stamps-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly timeStamps: TimeStampsService;
-  }
-}
 
 const url = line(500).min(1);
 const FILE_BASE64_MAX = 500_000; // Some certificates.

@@ -6,7 +6,7 @@ import {
   type TimeStampServer,
   timeStampDecider,
 } from '#domain/pki/certificates/time-stamp-servers.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -14,7 +14,33 @@ import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { askTimeStamp } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateJudge } from '#node/pki/validation/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { TimeStampServerChange, TimeStampServerRow, TimeStampsService } from './time-stamps-types.ts';
+
+export interface TimeStampServerRow {
+  readonly url: string;
+  readonly user: string | null;
+  readonly policy: string | null;
+  /** Whose stamps count, beside those below a trust anchor. */
+  readonly trusted: readonly {
+    readonly name: string;
+    /** SHA-256, hex. */
+    readonly fingerprint: string;
+    readonly notAfterMs: number;
+  }[];
+}
+
+/** What is absent stays as it is; null: none. */
+export interface TimeStampServerChange {
+  readonly url: string;
+  readonly user?: string | null | undefined;
+  readonly password?: string | undefined;
+  readonly policy?: string | null | undefined;
+  /** A file of certificates: PEM, DER or P7B. */
+  readonly trusted?: { readonly base64: string } | null | undefined;
+}
+
+export type TimeStampTrial =
+  | { readonly ok: true; readonly atMs: number; readonly authority: string; readonly tookMs: number }
+  | { readonly ok: false; readonly why: string };
 
 interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'exchange'>;
@@ -22,7 +48,9 @@ interface Deps extends ServiceDeps {
   readonly nowMs: () => number;
 }
 
-export function timeStampsService(deps: Deps): TimeStampsService {
+export type TimeStampsService = ReturnType<typeof timeStampsService>;
+
+export function timeStampsService(deps: Deps) {
   const { models, keys } = deps;
   const serverOf = (url: string): TimeStampServer | null =>
     models.timeStamps.servers.find((server) => server.url === url) ?? null;
@@ -48,8 +76,9 @@ export function timeStampsService(deps: Deps): TimeStampsService {
   }
 
   return {
-    servers: async () => models.timeStamps.servers.map(rowOf),
-    async set(change, by) {
+    /** In the order in which they are asked. */
+    servers: async (): Promise<readonly TimeStampServerRow[]> => models.timeStamps.servers.map(rowOf),
+    async set(change: TimeStampServerChange, by: Actor) {
       const url = addressOf(change.url);
       const known = serverOf(url);
       const command = {
@@ -62,11 +91,12 @@ export function timeStampsService(deps: Deps): TimeStampsService {
       } as const;
       await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, by);
     },
-    async remove({ url }, by) {
+    async remove({ url }: { url: string }, by: Actor) {
       const command = { type: 'RemoveTimeStampServer', url, at: by.atMs } as const;
       await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, by);
     },
-    async try({ url }) {
+    /** Asks a server that is set for a time stamp, as for a mail; it is thrown away. */
+    async try({ url }: { url: string }): Promise<TimeStampTrial> {
       const server = serverOf(url);
       if (!server) throw new AdminRefusal('unknown', 'There is no such time stamp server.');
       const startedMs = performance.now();

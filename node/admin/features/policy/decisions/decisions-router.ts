@@ -2,13 +2,6 @@
 import { z } from 'zod';
 import { actorOf, read, router } from '#node/admin/server/api/trpc.ts';
 import { KEPT_DAYS_MAX } from '#node/platform/config/kept-days.ts';
-import type { DecisionsService } from './decisions-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly decisions: DecisionsService;
-  }
-}
 
 const ID_CHARS_MAX = 100;
 const MAILS_MAX = 100_000;

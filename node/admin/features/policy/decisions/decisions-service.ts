@@ -9,10 +9,10 @@ import { MOMENTS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { AccessRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { RecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { ruleSetAt } from '#node/admin/features/policy/rules/rule-set-at.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import type { DecisionsService } from './decisions-types.ts';
+import type { DraftComparison, Replay } from './decisions-types.ts';
 import { mergeTrials } from './merge-trials.ts';
 
 const FIND_MS = 10_000; // A few files are opened.
@@ -26,9 +26,12 @@ interface DecisionsDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'setting
   readonly nowMs: () => number;
 }
 
-export function decisionsService(deps: DecisionsDeps): DecisionsService {
+export type DecisionsService = ReturnType<typeof decisionsService>;
+
+export function decisionsService(deps: DecisionsDeps) {
   return {
-    async replay({ spoolId }, by) {
+    /** That somebody looked is written into the trace of the mail. */
+    async replay({ spoolId }: { spoolId: string }, by: Actor): Promise<Replay> {
       const { mail } = await deps.traces.get(spoolId);
       if (!mail) throw new AdminRefusal('unknown', 'No mail with this id is known.');
       if (!mail.decision) throw new AdminRefusal('not-allowed', 'Nothing is decided about this mail yet.');
@@ -56,7 +59,7 @@ export function decisionsService(deps: DecisionsDeps): DecisionsService {
         silent,
       };
     },
-    async compare({ mailsMax, days }) {
+    async compare({ mailsMax, days }: { mailsMax: number; days: number }): Promise<DraftComparison> {
       const { published, draft, version } = deps.models.policy;
       if (!published || !draft) throw new AdminRefusal('unknown', 'There is no draft.');
       const sinceMs = deps.nowMs() - days * DAY_MS;

@@ -2,7 +2,6 @@
 
 import type { Change } from '#node/admin/features/policy/records/changed-decision.ts';
 import type { ReplayedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export interface Replay {
   readonly spoolId: string;
@@ -43,10 +42,4 @@ export interface DraftComparison {
   readonly silent: readonly string[];
   /** `protect.decisionsKeptDays` of this gateway. */
   readonly keptDays: number;
-}
-
-export interface DecisionsService {
-  /** That somebody looked is written into the trace of the mail. */
-  replay(request: { readonly spoolId: string }, by: Actor): Promise<Replay>;
-  compare(request: { readonly mailsMax: number; readonly days: number }): Promise<DraftComparison>;
 }

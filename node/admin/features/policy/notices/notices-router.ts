@@ -3,13 +3,6 @@ import { z } from 'zod';
 import { NOTICE_KINDS, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
 import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
 import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
-import type { NoticesService } from './notices-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly notices: NoticesService;
-  }
-}
 
 const domain = line(253).min(1);
 

@@ -3,26 +3,39 @@ import { canonicalDomain } from '#domain/formats/address/address.ts';
 import {
   ALL_DOMAINS,
   NOTICE_WORDS,
+  type NoticeKind,
+  type NoticeProblem,
+  type NoticeTemplate,
+  type NoticeText,
   noticeProblems,
   noticeTemplateDecider,
   noticeTemplateStream,
 } from '#domain/partners/notices/notice-template.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { noticePreview } from './notice-preview.ts';
-import type { NoticesService } from './notices-types.ts';
+import type { NoticePreviewRequest } from './notices-types.ts';
 
-export function noticesService(deps: ServiceDeps & { readonly nowMs: () => number }): NoticesService {
+export type NoticesService = ReturnType<typeof noticesService>;
+
+export function noticesService(deps: ServiceDeps & { readonly nowMs: () => number }) {
   const { notices, people } = deps.models;
   return {
-    async templates() {
+    /** By mail domain, `*` for all others; `words`: what may stand in braces, first what must. */
+    async templates(): Promise<{
+      readonly templates: readonly { readonly domain: string; readonly template: NoticeTemplate }[];
+      readonly words: Readonly<Record<NoticeKind, readonly string[]>>;
+    }> {
       const templates = [...notices.templates()].map(([domain, template]) => ({ domain, template }));
       return { templates, words: NOTICE_WORDS };
     },
-    async preview(request) {
+    /** As people would read it, saved or not; `problems`: why it would not be saved. */
+    async preview(
+      request: NoticePreviewRequest,
+    ): Promise<NoticeText & { readonly fromName?: string; readonly problems: readonly NoticeProblem[] }> {
       return { ...noticePreview(request, deps.nowMs()), problems: noticeProblems(request.template) };
     },
-    async setTemplate({ domain: text, template }, by) {
+    async setTemplate({ domain: text, template }: { domain: string; template: NoticeTemplate }, by: Actor) {
       const domain = text === ALL_DOMAINS ? text : canonicalDomain(text);
       if (domain === null || (domain !== ALL_DOMAINS && !people.domainOf(`x@${domain}`)))
         throw new AdminRefusal('unknown', `${text} is not one of our mail domains.`);
@@ -34,7 +47,7 @@ export function noticesService(deps: ServiceDeps & { readonly nowMs: () => numbe
       const command = { type: 'SetNoticeTemplate', domain, template, at: by.atMs } as const;
       await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
     },
-    async removeTemplate({ domain }, by) {
+    async removeTemplate({ domain }: { domain: string }, by: Actor) {
       const command = { type: 'RemoveNoticeTemplate', at: by.atMs } as const;
       await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
     },

@@ -18,14 +18,7 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { PolicyService } from './policy-types.ts';
 import { readRuleSource, ruleSourceOf } from './rule-source.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly policy: PolicyService;
-  }
-}
 
 const SOURCE_CHARS_MAX = 2 * 1024 * 1024; // 5,000 rules of 400 characters.
 const RECIPIENTS_MAX = 50; // A dry run is looked at by a person.

@@ -2,6 +2,7 @@
 
 import { directionOf } from '#domain/policy/facts.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
+import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { type RuleBookCommand, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -10,11 +11,20 @@ import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts'
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { SavedRuleBook } from '#projections/policy.ts';
 import type { DryRuns } from './dry-runs.ts';
-import type { PolicyService } from './policy-types.ts';
+import type { DryRunDecision, DryRunFile, DryRunMail, RuleBookState, Whose } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
 import { ruleSetAt } from './rule-set-at.ts';
 
-export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>): PolicyService {
+interface ExplainRequest extends Whose {
+  /** Rejects the request if another organisation's rules would apply. */
+  readonly isScoped?: boolean;
+  readonly mail: DryRunMail | DryRunFile;
+  readonly book: 'published' | 'draft';
+}
+
+export type PolicyService = ReturnType<typeof policyService>;
+
+export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) {
   const { policy } = deps.models;
   const known = (organisation: string | undefined): string | null =>
     organisation === undefined ? null : knownOrganisation(deps.models, organisation);
@@ -50,7 +60,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>):
     }
   };
   return {
-    async state({ organisation } = {}) {
+    async state({ organisation }: Whose = {}): Promise<RuleBookState> {
       const owner = known(organisation);
       const { published: own, draft, version, before } = policy.of(owner);
       const published = own ?? policy.published;
@@ -62,29 +72,32 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>):
         canUndo: before !== null,
       };
     },
-    async saveDraft({ organisation, book, version }, by) {
+    async saveDraft({ organisation, book, version }: Whose & { book: RuleBook; version: number }, by: Actor) {
       const stream = unchanged(organisation, version);
       const command = { type: 'SaveRuleBookDraft' as const, book, at: by.atMs };
       await perform(deps, ruleBookDecider, stream, command, by);
     },
-    async discardDraft({ organisation, version }, by) {
+    async discardDraft({ organisation, version }: Whose & { version: number }, by: Actor) {
       const stream = unchanged(organisation, version);
       await perform(deps, ruleBookDecider, stream, { type: 'DiscardRuleBookDraft', at: by.atMs }, by);
     },
-    async publish({ organisation, version }, by) {
+    async publish({ organisation, version }: Whose & { version: number }, by: Actor) {
       await putIntoForce({ organisation, version }, { type: 'PublishRuleBookDraft', at: by.atMs }, by);
     },
-    async schedule({ fromMs, ...request }, by) {
+    /** `fromMs` null calls it off. */
+    async schedule({ fromMs, ...request }: Whose & { version: number; fromMs: number | null }, by: Actor) {
       await putIntoForce(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by);
     },
-    async before({ organisation }) {
+    /** What was in force before the published rules; null: nothing. */
+    async before({ organisation }: Whose): Promise<RuleBook | null> {
       const { before } = policy.of(known(organisation));
       return before === null ? null : ruleSetAt(deps.ledger, before.toString());
     },
-    async undo(request, by) {
+    async undo(request: Whose & { version: number }, by: Actor) {
       await putIntoForce(request, { type: 'UndoRuleBook', at: by.atMs }, by);
     },
-    explain: (request) => explain(deps, dryRuns, known(request.organisation), request),
+    /** Tells what the mail line would decide; nothing is sent, kept or learnt. */
+    explain: (request: ExplainRequest) => explain(deps, dryRuns, known(request.organisation), request),
   };
 }
 
@@ -105,8 +118,8 @@ async function explain(
   deps: ServiceDeps,
   dryRuns: Pick<DryRuns, 'run'>,
   owner: string | null,
-  { isScoped = false, mail, book }: Parameters<PolicyService['explain']>[0],
-): ReturnType<PolicyService['explain']> {
+  { isScoped = false, mail, book }: ExplainRequest,
+): Promise<readonly DryRunDecision[]> {
   const { policy } = deps.models;
   const saved = policy.of(owner);
   const chosen = (book === 'draft' ? saved.draft : (saved.published ?? policy.published))?.book;

@@ -4,7 +4,6 @@ import type { AskedCondition } from '#domain/policy/explain.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { PlanResult } from './result-text.ts';
 
 export interface RuleBookState {
@@ -106,27 +105,6 @@ export interface DryRunDecision extends PlanResult {
 }
 
 /** Whose rule book; absent: the common one, which decides for all who have none of their own. */
-interface Whose {
+export interface Whose {
   readonly organisation?: string | undefined;
-}
-
-export interface PolicyService {
-  state(request?: Whose): Promise<RuleBookState>;
-  saveDraft(request: Whose & { book: RuleBook; version: number }, by: Actor): Promise<void>;
-  discardDraft(request: Whose & { version: number }, by: Actor): Promise<void>;
-  publish(request: Whose & { version: number }, by: Actor): Promise<void>;
-  /** `fromMs` null calls it off. */
-  schedule(request: Whose & { version: number; fromMs: number | null }, by: Actor): Promise<void>;
-  /** What was in force before the published rules; null: nothing. */
-  before(request: Whose): Promise<RuleBook | null>;
-  undo(request: Whose & { version: number }, by: Actor): Promise<void>;
-  /** Tells what the mail line would decide; nothing is sent, kept or learnt. */
-  explain(
-    request: Whose & {
-      /** Refused when the rules of another organisation would decide. */
-      isScoped?: boolean;
-      mail: DryRunMail | DryRunFile;
-      book: 'published' | 'draft';
-    },
-  ): Promise<readonly DryRunDecision[]>;
 }

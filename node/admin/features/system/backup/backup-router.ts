@@ -4,13 +4,6 @@ import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
-import type { BackupService } from './backup-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly backups: BackupService;
-  }
-}
 
 const KEYS_MAX = 5; // One for each safe.
 const KEEP_DAYS_MAX = 3660;

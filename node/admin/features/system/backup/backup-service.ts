@@ -24,7 +24,7 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { BackupRunner } from './backup-runner.ts';
 import { backupStatus } from './backup-status.ts';
-import type { BackupPlanChange, BackupPlanRow, BackupService } from './backup-types.ts';
+import type { BackupPlanChange, BackupPlanRow, BackupState } from './backup-types.ts';
 import { supportBundle } from './support-bundle.ts';
 import { openTargetStore } from './target-store.ts';
 
@@ -39,10 +39,12 @@ function refuse(error: Error): never {
   throw error instanceof BackupError ? new AdminRefusal('not-allowed', error.message) : toRefusal(error);
 }
 
-export function backupService(deps: Deps, status: () => Promise<GatewayStatus>): BackupService {
+export type BackupService = ReturnType<typeof backupService>;
+
+export function backupService(deps: Deps, status: () => Promise<GatewayStatus>) {
   const { models, settings, ledger, backups: runner } = deps;
   return {
-    async state() {
+    async state(): Promise<BackupState> {
       const identity = deps.past ? null : await ledger.identity().catch(refuse);
       const { planned, runs } = models.backups;
       return {
@@ -54,16 +56,21 @@ export function backupService(deps: Deps, status: () => Promise<GatewayStatus>):
         runs,
       };
     },
-    async stored() {
+    /** Asks the target. */
+    async stored(): Promise<readonly StoredBackup[]> {
       const { planned } = models.backups;
       return planned ? listOf(deps, planned.plan.target).catch(refuse) : [];
     },
-    async set(change, by) {
+    /** Refused when the target cannot be listed. A new key needs the consent that an export of a private key needs. */
+    async set(change: BackupPlanChange, by: Actor) {
       await setPlan(deps, change, by).catch(refuse);
       runner.look();
     },
-    start: (by) => runner.start(by),
-    supportBundle: async () => supportBundle(deps, await status(), deps.nowMs()).catch(refuse),
+    /** Answers when the beginning is recorded; `state` tells the rest. */
+    start: (by: Actor): Promise<{ readonly name: string }> => runner.start(by),
+    /** A ZIP file without secrets and without people's names or addresses. */
+    supportBundle: async (): Promise<{ fileName: string; mediaType: string; base64: string }> =>
+      supportBundle(deps, await status(), deps.nowMs()).catch(refuse),
   };
 }
 

@@ -1,6 +1,4 @@
 /** What the management may do about backups; shapes and errors as in `admin-request.ts`. */
-import type { StoredBackup } from '#node/admin/backup/stores/backup-store.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { NamedRun } from '#projections/backups.ts';
 
 interface FolderTarget {
@@ -53,16 +51,4 @@ export interface BackupState {
   readonly isOld: boolean;
   /** Of all gateways, newest first. */
   readonly runs: readonly NamedRun[];
-}
-
-export interface BackupService {
-  state(): Promise<BackupState>;
-  /** Asks the target. */
-  stored(): Promise<readonly StoredBackup[]>;
-  /** Refused when the target cannot be listed. A new key needs the consent that an export of a private key needs. */
-  set(change: BackupPlanChange, by: Actor): Promise<void>;
-  /** Answers when the beginning is recorded; `state` tells the rest. */
-  start(by: Actor): Promise<{ readonly name: string }>;
-  /** A ZIP file without secrets and without people's names or addresses. */
-  supportBundle(): Promise<{ fileName: string; mediaType: string; base64: string }>;
 }

@@ -11,7 +11,6 @@ import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.t
 import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import type { BackupService } from './backup-types.ts';
 
 const EVENTS_MAX = 1000n; // Some days of a gateway's life, and 150 kB.
 const LEFT_OUT = '(left out)';
@@ -59,7 +58,7 @@ export async function supportBundle(
   deps: ServiceDeps,
   status: GatewayStatus,
   nowMs: number,
-): ReturnType<BackupService['supportBundle']> {
+): Promise<{ fileName: string; mediaType: string; base64: string }> {
   const madeAt = new Date(nowMs).toISOString();
   const contents = {
     machine: {

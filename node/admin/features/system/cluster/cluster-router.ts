@@ -11,13 +11,6 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { ClusterService } from './cluster-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly cluster: ClusterService;
-  }
-}
 
 const role = z.enum(['auto', 'voter', 'gateway', 'standby', 'witness']);
 

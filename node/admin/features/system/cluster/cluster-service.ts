@@ -1,8 +1,9 @@
 /** The cluster of the management: the ledger's view of it, and the steps that the ledger does. */
 
 import { writeEtcdVersion } from '#consensus/etcd/version-rules.ts';
+import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
@@ -13,7 +14,7 @@ import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { conditionOf, memberRows } from './cluster-members.ts';
-import type { ClusterMemberRow, ClusterService, ClusterStatus } from './cluster-types.ts';
+import type { ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
 import { departures } from './departures.ts';
 import { replacements } from './replacements.ts';
 import { leftBehindText, queuedBeforeInit, uncopiedMessages, uncopiedText } from './uncopied-messages.ts';
@@ -36,15 +37,17 @@ const CODES: Readonly<Record<string, RefusalCode>> = {
   removed: 'not-allowed',
 };
 
+export type ClusterService = ReturnType<typeof clusterService>;
+
 export function clusterService(
   deps: ServiceDeps & {
     readonly cluster: ClusterClient;
     readonly others: Pick<OthersClient, 'drain' | 'uncopied'>;
   },
-): ClusterService {
+) {
   const { cluster, others, settings, layout, ledger, models } = deps;
 
-  const query = <T>(doing: Promise<T>): Promise<T> =>
+  const mapErrors = <T>(doing: Promise<T>): Promise<T> =>
     doing.catch((error: Error & { code?: string }) => {
       const code = CODES[error.code ?? ''];
       throw code ? new AdminRefusal(code, error.message) : toRefusal(error);
@@ -53,7 +56,7 @@ export function clusterService(
   const { departureOf, ...leaving } = departures(deps, cluster, others);
 
   const seen = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
-    const [view, details, log] = await query(
+    const [view, details, log] = await mapErrors(
       Promise.all([cluster.view(), cluster.details(), ledger.status()]),
     );
     const facts = { view, log, engine: details.engine };
@@ -73,7 +76,7 @@ export function clusterService(
       room: details.room,
       progress: details.progress,
       settling: details.settling,
-      departure: await query(departureOf(view)),
+      departure: await mapErrors(departureOf(view)),
       divergences: models.gateways.divergences.map((divergence) => ({ ...divergence })),
       mayCallOff: details.mayCallOff,
     };
@@ -81,10 +84,10 @@ export function clusterService(
   const { replacementOf, ...replacing } = replacements(deps, seen);
 
   return {
-    async status() {
+    async status(): Promise<ClusterStatus> {
       const [status, uncopied] = await Promise.all([
         seen(),
-        query(cluster.view()).then((view) => uncopiedMessages(view, others)),
+        mapErrors(cluster.view()).then((view) => uncopiedMessages(view, others)),
       ]);
       const warnings = [
         ...status.warnings,
@@ -92,23 +95,34 @@ export function clusterService(
           ? []
           : uncopied.map(status.condition === 'superseded' ? leftBehindText : uncopiedText)),
       ];
-      return { ...status, warnings, uncopied, replacement: await query(replacementOf(status)) };
+      return { ...status, warnings, uncopied, replacement: await mapErrors(replacementOf(status)) };
     },
     ...replacing,
-    async plan() {
-      return [...(await query(planOf())), ...queuedBeforeInit(layout)];
+    /** What `init` would do, one sentence a step. Rejects as `init` would. */
+    async plan(): Promise<readonly string[]> {
+      return [...(await mapErrors(planOf())), ...queuedBeforeInit(layout)];
     },
-    init: (by) => query(cluster.form(metaOf(by))),
-    remove: (request, by) => query(cluster.remove(request, metaOf(by))),
-    drain: (request, by) => query(leaving.drain(request, by)),
-    draining: (request) => query(leaving.draining(request)),
-    takeOut: (request, by) => query(leaving.takeOut(request, by)),
-    recover: (request, by) => query(cluster.recover(request, metaOf(by))),
-    async token({ role }, by) {
+    /** A gateway on its own becomes a cluster of one voter. */
+    init: (by: Actor) => mapErrors(cluster.form(metaOf(by))),
+    /** `member`: node id or name. A gateway that is there is removed when it has given away its mails, else with `force` only. */
+    remove: (request: { member: string; toPair: boolean; force: boolean }, by: Actor) =>
+      mapErrors(cluster.remove(request, metaOf(by))),
+    drain: (request: { member: string; on: boolean }, by: Actor) => mapErrors(leaving.drain(request, by)),
+    draining: (request: { member: string }) => mapErrors(leaving.draining(request)),
+    takeOut: (request: { member: string; toPair: boolean; withoutDrain: boolean }, by: Actor) =>
+      mapErrors(leaving.takeOut(request, by)),
+    /** Begins a new generation here; `dead` are off for good, and stay out. */
+    recover: (request: { dead: readonly string[]; cancel: boolean }, by: Actor) =>
+      mapErrors(cluster.recover(request, metaOf(by))),
+    /** For one member, once, within an hour. */
+    async token(
+      { role }: { role: GatewayRole | 'auto' },
+      by: Actor,
+    ): Promise<{ token: string; expiresAtMs: number; address: string }> {
       // A gateway that joins gets every private key. Whoever has the command line on this machine has them already.
       if (role !== 'witness' && by.actor !== 'cli' && models.approvals.isDemandedFor('export-private-key'))
         await withApproval(deps, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
-      const { text, expiresAtMs } = await query(
+      const { text, expiresAtMs } = await mapErrors(
         retryFor(
           () => cluster.token(role, metaOf(by)),
           TOKEN_TIMEOUT_MS,

@@ -1,10 +1,8 @@
 /** The cluster for the management: members, condition, and the changes of membership. */
 import type { DepartureAim } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { EtcdStorage } from '#node/cluster/administration/port.ts';
 import type { ReplacementPlan, ReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
-import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
 import type { ClusterCondition } from './cluster-condition.ts';
 
@@ -115,45 +113,4 @@ export interface ClusterStatus {
   readonly replacement: ReplacementRow | null;
   /** A new generation was asked for here, and can still be called off. */
   readonly mayCallOff: boolean;
-}
-
-export interface ClusterService {
-  status(): Promise<ClusterStatus>;
-  /** What `init` would do, one sentence a step. Rejects as `init` would. */
-  plan(): Promise<readonly string[]>;
-  /** A gateway on its own becomes a cluster of one voter. */
-  init(by: Actor): Promise<void>;
-  /** For one member, once, within an hour. */
-  token(
-    request: { role: GatewayRole | 'auto' },
-    by: Actor,
-  ): Promise<{ token: string; expiresAtMs: number; address: string }>;
-  /**
-   * `on`: the gateway accepts no mail any more, gives away what it has, and stays so; false: it goes on as before, also when
-   * it was to leave. Recorded. Rejects `unavailable` when it does not answer; one that is told to stay hears it later.
-   */
-  drain(request: { member: string; on: boolean }, by: Actor): Promise<DrainState>;
-  /** How far it is. */
-  draining(request: { member: string }): Promise<DrainState>;
-  /**
-   * The same with its end: the member is removed as soon as nothing is left on it, whether anybody waits or not (`leaves`).
-   * One that is gone, a witness, and any other `withoutDrain` is removed at once.
-   */
-  takeOut(
-    request: { member: string; toPair: boolean; withoutDrain: boolean },
-    by: Actor,
-  ): Promise<{ leaves: boolean }>;
-  /** `member`: node id or name. A gateway that is there is removed when it has given away its mails, else with `force` only. */
-  remove(request: { member: string; toPair: boolean; force: boolean }, by: Actor): Promise<void>;
-  /** What a replacement of `member` (node id or name) would do. Rejects when it cannot be replaced now, and from here. */
-  replacePlan(request: { member: string }): Promise<PlannedReplacement>;
-  /**
-   * Records that it is wanted; the cluster does the steps, but for letting the new one in. Said again it goes on where it
-   * was given up. `withoutDrain`: the member need not give away its mails first.
-   */
-  replace(request: { member: string; withoutDrain: boolean }, by: Actor): Promise<void>;
-  /** Called off; what has been done stays. One that is complete ends by itself. */
-  endReplacement(by: Actor): Promise<void>;
-  /** Begins a new generation here; `dead` are off for good, and stay out. */
-  recover(request: { dead: readonly string[]; cancel: boolean }, by: Actor): Promise<void>;
 }

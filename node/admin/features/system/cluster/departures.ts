@@ -14,22 +14,18 @@ import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import type { ClusterService, DepartureRow } from './cluster-types.ts';
+import type { DepartureRow } from './cluster-types.ts';
 
 const SEEN_MS = 5000; // Until that gateway has the event and does what it says.
 const POLL_MS = 200;
 const SILENT = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0 } as const;
-
-interface Departures extends Pick<ClusterService, 'drain' | 'draining' | 'takeOut'> {
-  departureOf(view: ClusterView): Promise<DepartureRow | null>;
-}
 
 /** Reject with ClusterError too, as the calls of the ledger do. */
 export function departures(
   { ledger }: Pick<ServiceDeps, 'ledger'>,
   cluster: Pick<ClusterClient, 'view' | 'remove'>,
   others: Pick<OthersClient, 'drain'>,
-): Departures {
+) {
   async function record(command: ClusterCommand, by: Actor): Promise<void> {
     const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, metaOf(by));
     if (done.kind === 'refused') throw refusedBecause(done.refusal);
@@ -59,7 +55,7 @@ export function departures(
   }
 
   return {
-    async departureOf({ departure, members }) {
+    async departureOf({ departure, members }: ClusterView): Promise<DepartureRow | null> {
       if (departure === null) return null;
       const { node, aim, at: sinceMs, givenUp } = departure;
       const started = (await ledger.readStream(CLUSTER_STREAM)).findLast(
@@ -68,8 +64,13 @@ export function departures(
       const name = members.find((member) => member.node === node)?.name ?? node;
       return { node, name, aim, reason: started?.reason ?? '', sinceMs, givenUp };
     },
-    draining: async ({ member }) => stateOf(await memberOf(member)),
-    async drain({ member: request, on }, by) {
+    /** How far it is. */
+    draining: async ({ member }: { member: string }) => stateOf(await memberOf(member)),
+    /**
+     * `on`: the gateway accepts no mail any more, gives away what it has, and stays so; false: it goes on as before, also when
+     * it was to leave. Recorded. Rejects `unavailable` when it does not answer; one that is told to stay hears it later.
+     */
+    async drain({ member: request, on }: { member: string; on: boolean }, by: Actor): Promise<DrainState> {
       const member = await memberOf(request);
       const { node, name } = member;
       if (on)
@@ -89,7 +90,14 @@ export function departures(
         await wait(POLL_MS);
       }
     },
-    async takeOut({ member: request, toPair, withoutDrain }, by) {
+    /**
+     * The same with its end: the member is removed as soon as nothing is left on it, whether anybody waits or not (`leaves`).
+     * One that is gone, a witness, and any other `withoutDrain` is removed at once.
+     */
+    async takeOut(
+      { member: request, toPair, withoutDrain }: { member: string; toPair: boolean; withoutDrain: boolean },
+      by: Actor,
+    ): Promise<{ leaves: boolean }> {
       const { node, role, alive, isSelf } = await memberOf(request);
       const leaves = role !== 'witness' && (alive || isSelf) && !withoutDrain;
       if (leaves) await record({ type: 'BeginDeparture', node, aim: 'out', toPair, at: by.atMs }, by);

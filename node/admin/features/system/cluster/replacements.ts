@@ -12,15 +12,11 @@ import {
   replacementRow,
   votersOf,
 } from '#node/cluster/membership/member/replacement-steps.ts';
-import type { ClusterMemberRow, ClusterService, ClusterStatus } from './cluster-types.ts';
+import type { ClusterMemberRow, ClusterStatus, PlannedReplacement } from './cluster-types.ts';
 
 type SeenStatus = Omit<ClusterStatus, 'replacement' | 'uncopied'>;
 
-interface Replacements extends Pick<ClusterService, 'replacePlan' | 'replace' | 'endReplacement'> {
-  replacementOf(status: SeenStatus): Promise<ReplacementRow | null>;
-}
-
-export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>): Replacements {
+export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>) {
   async function replacementOf(status: SeenStatus): Promise<ReplacementRow | null> {
     if (status.mode === 'single') return null;
     const stored = await deps.ledger.readStream(REPLACEMENT_STREAM);
@@ -42,17 +38,23 @@ export function replacements(deps: ServiceDeps, seen: () => Promise<SeenStatus>)
 
   return {
     replacementOf,
-    async endReplacement(by) {
+    /** Called off; what has been done stays. One that is complete ends by itself. */
+    async endReplacement(by: Actor) {
       const started = foldStream(replacementDecider, await deps.ledger.readStream(REPLACEMENT_STREAM));
       await end(by); // First: or it would be told to leave again.
       if (started) await stopDeparture(started.node, by);
     },
-    async replacePlan({ member }) {
+    /** What a replacement of `member` (node id or name) would do. Rejects when it cannot be replaced now, and from here. */
+    async replacePlan({ member }: { member: string }): Promise<PlannedReplacement> {
       const status = await seen();
       const lost = replaceable(status, member);
       return { node: lost.node, name: lost.name, ...replacementPlan(status, lost) };
     },
-    async replace({ member, withoutDrain }, by) {
+    /**
+     * Records that it is wanted; the cluster does the steps, but for letting the new one in. Said again it goes on where it
+     * was given up. `withoutDrain`: the member need not give away its mails first.
+     */
+    async replace({ member, withoutDrain }: { member: string; withoutDrain: boolean }, by: Actor) {
       const status = await seen();
       const running = await replacementOf(status);
       const isDone = running?.now.stage === 'done';

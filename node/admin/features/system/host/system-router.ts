@@ -1,12 +1,6 @@
 /** Procedures about the machines: their state, run level, restart of a process, log level. */
 import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import { logLevelRequest, restartRequest, runLevelRequest, type SystemService } from './system-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly system: SystemService;
-  }
-}
+import { logLevelRequest, restartRequest, runLevelRequest } from './system-types.ts';
 
 /** By its name in the cluster; absent: the one that is asked. */
 const gateway = line(63).min(1).optional();

@@ -9,12 +9,7 @@ import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { isWanted } from '#node/host/supervisor/process-table.ts';
 import type { RecordDeps } from './action-record.ts';
 import { machineState, runHostAction } from './local-host.ts';
-import {
-  type MachineRequest,
-  type MachineState,
-  machineRequest,
-  type SystemService,
-} from './system-types.ts';
+import { type MachineRequest, type MachineRow, type MachineState, machineRequest } from './system-types.ts';
 
 const ACT_THERE_MS = 90_000; // A process has 20 seconds to stop, and a minute to start.
 const POLL_MS = 500;
@@ -37,7 +32,9 @@ interface SystemDeps extends RecordDeps {
   readonly others: Pick<OthersClient, 'waiting'>;
 }
 
-export function systemService(deps: SystemDeps, status: StatusService): SystemService {
+export type SystemService = ReturnType<typeof systemService>;
+
+export function systemService(deps: SystemDeps, status: StatusService) {
   const { settings, layout, cluster, others } = deps;
 
   async function otherGateways(): Promise<readonly { node: string; name: string }[]> {
@@ -81,7 +78,8 @@ export function systemService(deps: SystemDeps, status: StatusService): SystemSe
   }
 
   return {
-    async machines() {
+    /** This one first. */
+    async machines(): Promise<readonly MachineRow[]> {
       const rows = (await otherGateways()).map(async ({ node, name }) => {
         const text = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
         return { name, isThis: false, state: text?.state ?? null };
@@ -89,7 +87,8 @@ export function systemService(deps: SystemDeps, status: StatusService): SystemSe
       const own = machineState(deps, status).then((state) => ({ name: settings.node, isThis: true, state }));
       return Promise.all([own, ...rows]);
     },
-    async act(gateway, request, by) {
+    /** `gateway`: its name; undefined: this one. Works while the log takes no changes. */
+    async act(gateway: string | undefined, request: MachineRequest, by: Actor) {
       if (gateway === undefined || gateway === settings.node) return runHostAction(deps, request, by);
       const found = (await otherGateways()).find(({ name }) => name === gateway);
       if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
@@ -98,7 +97,8 @@ export function systemService(deps: SystemDeps, status: StatusService): SystemSe
       const problem = text === null ? silent : text.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
     },
-    answer(request) {
+    /** To another gateway's question; null: it is about something else. */
+    answer(request: unknown): Promise<unknown> | null {
       const query = questionSchema.safeParse(request);
       return query.success ? answer(query.data) : null;
     },

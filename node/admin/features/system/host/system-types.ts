@@ -1,7 +1,6 @@
 /** What the management asks of the machines: how each one is, its run level, its processes, its log level. */
 import { z } from 'zod';
 import { RUN_LEVELS } from '#domain/admin/system/machine-events.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { LOG_LEVELS, type SetLogLevel } from '#node/platform/levels/log-level.ts';
 import type { SetRunLevel } from '#node/platform/levels/run-level.ts';
@@ -62,13 +61,4 @@ export interface MachineRow {
   readonly isThis: boolean;
   /** Null: it does not answer. */
   readonly state: MachineState | null;
-}
-
-export interface SystemService {
-  /** This one first. */
-  machines(): Promise<readonly MachineRow[]>;
-  /** `gateway`: its name; undefined: this one. Works while the log takes no changes. */
-  act(gateway: string | undefined, request: MachineRequest, by: Actor): Promise<void>;
-  /** To another gateway's question; null: it is about something else. */
-  answer(query: unknown): Promise<unknown> | null;
 }

@@ -10,13 +10,6 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
-import type { NetworkService } from './network-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly network: NetworkService;
-  }
-}
 
 const TRIAL_SECONDS = 300; // To open the page at its new address, and to sign in there with a second factor.
 

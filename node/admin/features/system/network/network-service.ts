@@ -1,7 +1,7 @@
 /** This machine's network: through the privileged part where the gateway's unit names its socket, else only read. */
 import { randomUUID } from 'node:crypto';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { type NetworkKeeper, networkKeeper, type Trials } from '#node/host/network/network-port.ts';
@@ -9,7 +9,12 @@ import { type NetworkState, readNetwork } from '#node/host/network/read-network.
 import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
-import type { NetworkService } from './network-types.ts';
+
+export interface NetworkView extends Trials {
+  readonly state: NetworkState;
+  /** Why it can only be read: this is no appliance, or its privileged part does not run. Null: it can be changed. */
+  readonly readOnly: 'no-appliance' | 'not-running' | null;
+}
 
 const NONE: Trials = { trial: null, last: null };
 /** They ask DNS by a library that reads the names of its servers once. */
@@ -53,7 +58,9 @@ function refuseLostListener(
   }
 }
 
-export function networkService(deps: RecordDeps, keeper: NetworkKeeper | null): NetworkService {
+export type NetworkService = ReturnType<typeof networkService>;
+
+export function networkService(deps: RecordDeps, keeper: NetworkKeeper | null) {
   async function ask<T>(query: (of: NetworkKeeper) => Promise<T>): Promise<T> {
     if (!keeper)
       throw new AdminRefusal(
@@ -68,25 +75,29 @@ export function networkService(deps: RecordDeps, keeper: NetworkKeeper | null): 
     });
   }
   return {
-    async view() {
+    async view(): Promise<NetworkView> {
       const state = await keeper?.state().catch(() => null);
       if (state) return { state, readOnly: null, ...(await trialsOf(keeper)) };
       return { state: await readNetwork('/'), readOnly: keeper ? 'not-running' : 'no-appliance', ...NONE };
     },
-    async try({ change, seconds }, by) {
+    /** Resolves before anything changes. It is undone after `seconds` unless it is kept. */
+    async try(
+      { change, seconds }: { change: NetworkChange; seconds: number },
+      by: Actor,
+    ): Promise<{ readonly id: string }> {
       refuseLostListener(deps.settings, await ask((of) => of.state()), change);
       const id = randomUUID();
       await ask((of) => of.begin({ id, change, seconds }));
       await recordAction(deps, { type: 'NetworkChangeTried', trial: id, change: JSON.stringify(change) }, by);
       return { id };
     },
-    async keep({ id }, by) {
+    async keep({ id }: { id: string }, by: Actor) {
       const { trial } = await ask((of) => of.trials());
       await ask((of) => of.keep({ id }));
       await recordAction(deps, { type: 'NetworkChangeKept', trial: id }, by);
       if (trial?.change.dns) for (const name of ASK_DNS) void supervisorClient(deps.layout).restart(name);
     },
-    async undo({ id }, by) {
+    async undo({ id }: { id: string }, by: Actor) {
       await ask((of) => of.undo({ id }));
       await recordAction(deps, { type: 'NetworkChangeUndone', trial: id, cause: 'asked' }, by);
     },

@@ -2,13 +2,7 @@
 import { z } from 'zod';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { SERVERS, type ServerCertificatesService } from './server-certificates-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly serverCertificates: ServerCertificatesService;
-  }
-}
+import { SERVERS } from './server-certificates-types.ts';
 
 const FILE_BASE64_MAX = 500_000; // A key with a long chain has some 20 KB.
 const FILES_MAX = 10; // Certificate, key, and each authority above in a file of its own.

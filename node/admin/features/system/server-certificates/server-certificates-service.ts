@@ -2,7 +2,7 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -18,11 +18,12 @@ import {
 import { activeOrder } from './renew-by-acme.ts';
 import {
   type AcmeRequest,
+  type Installed,
   SERVERS,
-  type ServerCertificatesService,
   type ServerName,
   type ServerRow,
   type ShownCertificate,
+  type UploadRequest,
 } from './server-certificates-types.ts';
 import { identityIn } from './uploaded-files.ts';
 
@@ -137,7 +138,9 @@ async function orderOf(
   };
 }
 
-export function serverCertificatesService(deps: ServerDeps): ServerCertificatesService {
+export type ServerCertificatesService = ReturnType<typeof serverCertificatesService>;
+
+export function serverCertificatesService(deps: ServerDeps) {
   const { settings, layout, nowMs } = deps;
   function refuseAbsent(server: ServerName): void {
     if (!settings[server])
@@ -148,11 +151,11 @@ export function serverCertificatesService(deps: ServerDeps): ServerCertificatesS
     return path ? orNull(() => createPrivateKey(readPemFile(path))) : null;
   }
   return {
-    list: async () => ({
+    list: async (): Promise<{ readonly hostname: string; readonly rows: readonly ServerRow[] }> => ({
       hostname: settings.hostname,
       rows: SERVERS.filter((server) => settings[server]).map((server) => rowOf(deps, server)),
     }),
-    async upload({ server, files, password, otherName }, by) {
+    async upload({ server, files, password, otherName }: UploadRequest, by: Actor): Promise<Installed> {
       refuseAbsent(server);
       const bytes = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
       const identity = identityIn(bytes, password, keyInUse(server), nowMs());
@@ -160,7 +163,7 @@ export function serverCertificatesService(deps: ServerDeps): ServerCertificatesS
       saveAcmeOrder(layout, server, null);
       return installCertificate(deps, { server, source: 'uploaded' }, identity, by);
     },
-    async useOwnAuthority({ server }, by) {
+    async useOwnAuthority({ server }: { server: ServerName }, by: Actor): Promise<Installed> {
       refuseAbsent(server);
       if (!hasOwnFolder(server))
         throw new AdminRefusal(
@@ -171,13 +174,15 @@ export function serverCertificatesService(deps: ServerDeps): ServerCertificatesS
       saveAcmeOrder(layout, server, null);
       return installed;
     },
-    async order(request, by) {
+    /** Resolves when the order is noted; `list` tells how it goes on. The certificate in use stays until the new one is there. */
+    async order(request: AcmeRequest, by: Actor) {
       const { server, directory, names } = request;
       refuseAbsent(server);
       saveAcmeOrder(layout, server, await orderOf(deps, request, by.requestId));
       await recordAction(deps, { type: 'ServerCertificateOrdered', server, directory, names }, by);
     },
-    async stopOrdering({ server }, by) {
+    /** Nothing is ordered any more; the certificate in use stays. */
+    async stopOrdering({ server }: { server: ServerName }, by: Actor) {
       if (readAcmeOrder(layout, server) === null) return;
       saveAcmeOrder(layout, server, null);
       await recordAction(deps, { type: 'ServerCertificateOrderEnded', server }, by);

@@ -1,5 +1,4 @@
 /** What the management asks about the certificates that this machine's own TLS servers show. */
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 /** By their sections in `sealgate.yaml`. */
 export const SERVERS = ['web', 'portal', 'webmail', 'publish', 'receive'] as const;
@@ -62,14 +61,4 @@ export interface AcmeRequest {
 /** `restarts`: the admin page is restarted in a moment, and speaks HTTPS from then on where it is the server. */
 export interface Installed {
   readonly restarts: boolean;
-}
-
-export interface ServerCertificatesService {
-  list(): Promise<{ readonly hostname: string; readonly rows: readonly ServerRow[] }>;
-  upload(request: UploadRequest, by: Actor): Promise<Installed>;
-  useOwnAuthority(request: { readonly server: ServerName }, by: Actor): Promise<Installed>;
-  /** Resolves when the order is noted; `list` tells how it goes on. The certificate in use stays until the new one is there. */
-  order(request: AcmeRequest, by: Actor): Promise<void>;
-  /** Nothing is ordered any more; the certificate in use stays. */
-  stopOrdering(request: { readonly server: ServerName }, by: Actor): Promise<void>;
 }

@@ -1,13 +1,7 @@
 /** Procedures about `sealgate.yaml` of the gateway that is asked. A change is one procedure for each of the two roles. */
 import { z } from 'zod';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { Keeper, SettingsService } from './settings-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly settings: SettingsService;
-  }
-}
+import type { Keeper } from './settings-types.ts';
 
 const VALUE_CHARS_MAX = 100_000; // A thousand routes; before and after fit into one event.
 const ENTRIES_MAX = 50; // All that can be changed.

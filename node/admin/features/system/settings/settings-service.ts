@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import { canWriteSettings, draftSettings, settingsFileOf } from '#node/platform/config/edit-settings.ts';
@@ -13,7 +13,13 @@ import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { type SettingsApplier, versionOf } from './apply-settings.ts';
 import { guardedDraft } from './guarded-draft.ts';
 import { differenceOf, ENTRY_NAMES, entriesOf, KEEPERS, withoutPasswords } from './settings-entries.ts';
-import type { SettingsService, SettingsState, WantedEntry } from './settings-types.ts';
+import type {
+  Keeper,
+  SettingsOutcome,
+  SettingsPreview,
+  SettingsState,
+  WantedEntry,
+} from './settings-types.ts';
 
 function changeOf({ name, value }: WantedEntry): EntryChange {
   if (!ENTRY_NAMES.includes(name))
@@ -38,12 +44,11 @@ function inFile(running: Settings): Pick<SettingsState, 'entries' | 'pending' | 
   }
 }
 
-export function settingsService(
-  { settings, ledger }: ServiceDeps,
-  applier: SettingsApplier,
-): SettingsService {
+export type SettingsService = ReturnType<typeof settingsService>;
+
+export function settingsService({ settings, ledger }: ServiceDeps, applier: SettingsApplier) {
   return {
-    async state() {
+    async state(): Promise<SettingsState> {
       const isRestarting = applier.isBusy(); // Before the record, which is written before the end.
       const stored = await ledger.readStream(settingsStream(settings.node)).catch((error: Error) => {
         throw toRefusal(error);
@@ -57,11 +62,19 @@ export function settingsService(
         isRestarting,
       };
     },
-    async preview(entries) {
+    async preview(entries: readonly WantedEntry[]): Promise<SettingsPreview> {
       const draft = guardedDraft(settings, entries.map(changeOf));
       return { difference: differenceOf(draft), version: versionOf(draft.before) };
     },
-    async change({ keeper, entries, version }, by) {
+    /** Refuses entries of another keeper, and a file that is not that of `version` any more. */
+    async change(
+      {
+        keeper,
+        entries,
+        version,
+      }: { keeper: Keeper; entries: readonly WantedEntry[]; version?: string | undefined },
+      by: Actor,
+    ): Promise<SettingsOutcome> {
       const changes = entries.map(changeOf);
       const other = entries.find(({ name }) => KEEPERS.get(name) !== keeper);
       if (other)

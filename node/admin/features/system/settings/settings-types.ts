@@ -1,6 +1,5 @@
 /** `sealgate.yaml` of the gateway that is asked: what it says, and changes that this gateway takes up. */
 import type { ChangedEntry, LastChange } from '#domain/admin/setup/settings-record.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 /** Who changes an entry, beside the administrator. */
 export type Keeper = 'network' | 'system';
@@ -49,14 +48,4 @@ export interface SettingsOutcome {
    */
   readonly kind: 'unchanged' | 'in-force' | 'restarting' | 'written' | 'put-back';
   readonly problem: string;
-}
-
-export interface SettingsService {
-  state(): Promise<SettingsState>;
-  preview(entries: readonly WantedEntry[]): Promise<SettingsPreview>;
-  /** Refuses entries of another keeper, and a file that is not that of `version` any more. */
-  change(
-    request: { keeper: Keeper; entries: readonly WantedEntry[]; version?: string | undefined },
-    by: Actor,
-  ): Promise<SettingsOutcome>;
 }

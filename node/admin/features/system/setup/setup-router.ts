@@ -2,13 +2,6 @@
 import { z } from 'zod';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { SetupService } from './setup-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly setup: SetupService;
-  }
-}
 
 const address = line(320).regex(/^[\x21-\x7e]+$/, 'an address, without spaces and accents');
 const leaveTryOut = z.boolean().default(false);

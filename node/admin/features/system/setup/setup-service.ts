@@ -4,10 +4,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import type { PolicyService } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { SettingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
+import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
-import type { UsersService } from '#node/admin/features/users/users/users-types.ts';
+import type { UsersService } from '#node/admin/features/users/users/users-service.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
@@ -22,10 +23,11 @@ import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';
+import type { Finding } from './findings.ts';
 import { internalListener, mailServerConfig } from './mail-server-config.ts';
 import { serverName } from './probe-server.ts';
 import { bookOf, domainsOf, EXAMPLE, type Planned, planned, presentAuthority } from './setup-plan.ts';
-import type { SetupService } from './setup-types.ts';
+import type { SetupPlan, SetupState } from './setup-types.ts';
 import { sendTestMail } from './test-message.ts';
 
 interface SetupDeps extends ServiceDeps, CheckDeps {
@@ -76,7 +78,9 @@ async function changeLog(deps: SetupDeps, { plan, draft, book }: Planned, by: Ac
   for (const domain of plan.removedDomains) await deps.people.removeDomain({ domain }, again(by));
 }
 
-export function setupService(deps: SetupDeps): SetupService {
+export type SetupService = ReturnType<typeof setupService>;
+
+export function setupService(deps: SetupDeps) {
   const { settings, ledger } = deps;
   const stream = firstRunStream(settings.node);
   const run = async () =>
@@ -87,7 +91,7 @@ export function setupService(deps: SetupDeps): SetupService {
       }),
     );
   return {
-    async state() {
+    async state(): Promise<SetupState> {
       const { answers, isDeclined } = await run();
       const { tryOut, hostname } = settings;
       const domains = domainsOf(deps);
@@ -101,25 +105,35 @@ export function setupService(deps: SetupDeps): SetupService {
         inside: listener && serverName(listener),
       };
     },
-    async answer(given, by) {
+    async answer(given: Answers, by: Actor) {
       const command = { type: 'AnswerFirstRun', answers: checked(given), at: by.atMs } as const;
       await perform(deps, firstRunDecider, stream, command, by);
     },
-    async decline(by) {
+    async decline(by: Actor) {
       await perform(deps, firstRunDecider, stream, { type: 'DeclineFirstRun', at: by.atMs }, by);
     },
-    async check({ answers, partner }) {
+    /** Asks DNS and the servers that `answers` name; no mail is sent. `partner`: an address outside, for the next hop. */
+    async check({
+      answers,
+      partner,
+    }: {
+      answers: Answers;
+      partner?: string | undefined;
+    }): Promise<readonly Finding[]> {
       const request = checked(answers);
       const all = { ...(await run()).answers, ...request };
       return checkAnswers(deps, { asked: request, all, partner: partner ? addressOf(partner) : null });
     },
-    plan: async ({ leaveTryOut }) => (await planned(deps, (await run()).answers, leaveTryOut)).plan,
-    async apply({ leaveTryOut }, by) {
+    plan: async ({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> =>
+      (await planned(deps, (await run()).answers, leaveTryOut)).plan,
+    /** Does what `plan` tells, the settings last. After a failure it may be called again, and does the rest. */
+    async apply({ leaveTryOut }: { leaveTryOut: boolean }, by: Actor): Promise<SettingsOutcome> {
       const all = await planned(deps, (await run()).answers, leaveTryOut);
       const bad = all.plan.findings.find(({ tone }) => tone === 'bad');
       if (bad) throw new AdminRefusal('not-allowed', bad.text);
       return deps.taking.apply(all.draft, by, () => changeLog(deps, all, by));
     },
-    sendTestMail: (request) => sendTestMail(deps, request),
+    /** Hands it to the mail server of the sender's domain; in a try-out, to the gateway itself. */
+    sendTestMail: sendTestMail.bind(null, deps),
   };
 }

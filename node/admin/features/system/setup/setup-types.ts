@@ -3,8 +3,6 @@
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import type { ReadyBook } from '#domain/policy/ready-books.ts';
-import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { Finding } from './findings.ts';
 
 export interface SetupState {
@@ -35,19 +33,6 @@ export interface SetupPlan {
   readonly book: ReadyBook | null;
   /** What is missing, or will not work. */
   readonly findings: readonly Finding[];
-}
-
-export interface SetupService {
-  state(): Promise<SetupState>;
-  answer(answers: Answers, by: Actor): Promise<void>;
-  decline(by: Actor): Promise<void>;
-  /** Asks DNS and the servers that `answers` name; no mail is sent. `partner`: an address outside, for the next hop. */
-  check(request: { answers: Answers; partner?: string | undefined }): Promise<readonly Finding[]>;
-  plan(request: { leaveTryOut: boolean }): Promise<SetupPlan>;
-  /** Does what `plan` tells, the settings last. After a failure it may be called again, and does the rest. */
-  apply(request: { leaveTryOut: boolean }, by: Actor): Promise<SettingsOutcome>;
-  /** Hands it to the mail server of the sender's domain; in a try-out, to the gateway itself. */
-  sendTestMail(request: { sender: string; recipient: string }): Promise<SentTestMail>;
 }
 
 export interface SentTestMail {

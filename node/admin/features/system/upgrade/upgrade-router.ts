@@ -1,13 +1,6 @@
 /** Procedures about a new version for all gateways. */
 import { z } from 'zod';
 import { actorOf, change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { UpgradeService } from './upgrade-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly upgrade: UpgradeService;
-  }
-}
 
 /** deb-version(7), without an epoch. */
 const version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/, 'a version such as 1.2.0');

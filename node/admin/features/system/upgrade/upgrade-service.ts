@@ -1,6 +1,7 @@
 /** Upgrades for the management, and the part that this gateway has in them (node/host/upgrade/upgrade-job.ts). */
 import { z } from 'zod';
 import { votes } from '#domain/cluster/gateway-role.ts';
+import type { DrainMode, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts';
 import { turnOf, UPGRADE_STREAM, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -20,7 +21,57 @@ import { VERSION } from '#node/platform/runtime/version.ts';
 import type { AskedUpgrade } from '#projections/upgrade.ts';
 import { byGateway, type DrainDeps, drainFor, endHandOver, endOwnDrain } from './upgrade-drain.ts';
 import { type SurveyDeps, surveyor } from './upgrade-survey.ts';
-import type { UpgradePlan, UpgradeRow, UpgradeService } from './upgrade-types.ts';
+
+export interface UpgradePlan {
+  /** The one that was asked for, else the newest on offer; empty: there is none. */
+  readonly version: string;
+  /** What all gateways that install by themselves can get, the newest last. */
+  readonly offers: readonly string[];
+  /** Those that do not run the version, in the order of their turns. */
+  readonly turns: readonly {
+    readonly name: string;
+    /** Its version now; empty: it does not answer. */
+    readonly runs: string;
+    readonly drain: DrainMode;
+    /** Somebody has to install the version on its machine, when its turn has come. */
+    readonly byHand: boolean;
+    /** It alone votes in its cluster: changes may have to wait while it restarts. */
+    readonly pausesChanges: boolean;
+  }[];
+  /** Their names. They are upgraded by hand, afterwards. */
+  readonly witnesses: readonly string[];
+  /** Why it cannot begin now, one sentence each. */
+  readonly obstacles: readonly string[];
+}
+
+export interface UpgradeRow {
+  readonly version: string;
+  readonly state: Upgrade['state'];
+  readonly actor: string;
+  readonly reason: string;
+  readonly begunAtMs: number;
+  /** When its last step began, or when it stopped or ended. */
+  readonly changedAtMs: number;
+  /** Names, in the order of their turns. */
+  readonly gateways: readonly string[];
+  /** So many of them are upgraded; `step` is that of the next. */
+  readonly done: number;
+  readonly step: UpgradeStep;
+  /** Somebody has to install the version on the machine of that one. */
+  readonly byHand: boolean;
+  /** What its step waits for, or why it has stopped there: a sentence, or empty. */
+  readonly detail: string;
+}
+
+export interface UpgradeStatus {
+  /** The version of each gateway, as it has told it last. */
+  readonly gateways: readonly { readonly name: string; readonly version: string }[];
+  readonly witnesses: readonly string[];
+  /** The last one; null: there was none yet. */
+  readonly upgrade: UpgradeRow | null;
+  /** Gateways that run an older version than a complete upgrade has brought: they have joined since it was begun. */
+  readonly leftOut: readonly string[];
+}
 
 const TURN_MS = 3000; // The other one answers from memory.
 
@@ -83,11 +134,13 @@ const query = <T>(doing: Promise<T>): Promise<T> =>
     throw toRefusal(error);
   });
 
+export type UpgradeService = ReturnType<typeof upgradeService>;
+
 function upgradeService(
   deps: UpgradeDeps,
   survey: () => Promise<Survey>,
   waitOf: (node: string) => Promise<string | null>,
-): UpgradeService {
+) {
   const { models, cluster } = deps;
 
   async function rowOf(upgrade: AskedUpgrade): Promise<UpgradeRow> {
@@ -100,7 +153,7 @@ function upgradeService(
   }
 
   return {
-    async status() {
+    async status(): Promise<UpgradeStatus> {
       const { members } = await query(cluster.view());
       const { last } = models.upgrade;
       const gateways = members.flatMap(({ name, role, version }) =>
@@ -113,8 +166,14 @@ function upgradeService(
         upgrade: last && (await query(rowOf(last))),
       };
     },
-    plan: async ({ version, withoutDrain }) => planOf(await query(survey()), version, withoutDrain),
-    async begin({ version, withoutDrain, minutes }, by) {
+    /** Asks every gateway, and changes nothing. */
+    plan: async ({ version, withoutDrain }: { version?: string | undefined; withoutDrain: boolean }) =>
+      planOf(await query(survey()), version, withoutDrain),
+    /** Records that it is wanted; the gateways do the steps. Rejects with the obstacles of its plan. */
+    async begin(
+      { version, withoutDrain, minutes }: { version: string; withoutDrain: boolean; minutes: number },
+      by: Actor,
+    ) {
       const { last } = models.upgrade;
       if (last?.state === 'running' && last.version === version) return;
       if (turnOf(last) !== null) throw refusal('another-upgrade');
@@ -126,11 +185,13 @@ function upgradeService(
       const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 };
       await record(deps, { type: 'BeginUpgrade', ...request, at: by.atMs }, by);
     },
-    async goOn({ withoutDrain }, by) {
+    /** After a fault: the gateway at which it has stopped tries again. */
+    async goOn({ withoutDrain }: { withoutDrain: boolean }, by: Actor) {
       const members = (await query(cluster.view())).members.map(({ node }) => node);
       await record(deps, { type: 'ResumeUpgrade', members, withoutDrain, at: by.atMs }, by);
     },
-    async cancel(by) {
+    /** What is installed stays, and an installation that runs is finished. A gateway that it has drained accepts mail again. */
+    async cancel(by: Actor) {
       await record(deps, { type: 'CallOffUpgrade', at: by.atMs }, by);
       // A gateway ends its drain itself. One that is down cannot, and meanwhile no other one could be drained.
       const { departure } = models.gateways;

@@ -2,13 +2,6 @@
 import { z } from 'zod';
 import { directorySchema } from '#domain/users/directories.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DirectoriesService } from './directories-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly directories: DirectoriesService;
-  }
-}
 
 const name = line(60).min(1);
 

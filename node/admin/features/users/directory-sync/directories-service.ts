@@ -5,7 +5,7 @@ import { type DirectorySettings, directoryKey } from '#domain/users/directories.
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import type { DirectoriesService } from './directories-types.ts';
+import type { DirectoryRow, SyncPreview } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';
 import { conditionAfter } from './publishing.ts';
 import type { Readings } from './readings.ts';
@@ -23,7 +23,9 @@ interface Deps extends SyncDeps {
   readonly readings: Readings;
 }
 
-export function directoriesService(deps: Deps): DirectoriesService {
+export type DirectoriesService = ReturnType<typeof directoriesService>;
+
+export function directoriesService(deps: Deps) {
   const { models, keys, readings, nowMs } = deps;
 
   async function sealed(settings: DirectorySettings): Promise<DirectorySettings> {
@@ -62,7 +64,7 @@ export function directoriesService(deps: Deps): DirectoriesService {
   }
 
   return {
-    async list() {
+    async list(): Promise<readonly DirectoryRow[]> {
       const seats = new Map<string, number>();
       for (const { link } of models.people.people())
         if (link) seats.set(link.directory, (seats.get(link.directory) ?? 0) + 1);
@@ -79,7 +81,8 @@ export function directoriesService(deps: Deps): DirectoriesService {
         };
       });
     },
-    async set({ settings }, by) {
+    /** Password in clear; an empty one leaves that of the directory with this name, for the same servers. */
+    async set({ settings }: { settings: DirectorySettings }, by: Actor) {
       const isByTls = settings.startTls || settings.servers.every((item) => item.startsWith('ldaps:'));
       if (settings.publishes !== 'no' && !(settings.user && isByTls))
         throw new AdminRefusal(
@@ -92,17 +95,20 @@ export function directoriesService(deps: Deps): DirectoriesService {
         by,
       );
     },
-    async remove({ name }, by) {
+    /** Lists, people and their seats stay. */
+    async remove({ name }: { name: string }, by: Actor) {
       if (models.directories.named(name) === null) throw refusal('no-such-directory');
       await publishCondition(deps, { type: 'RemoveDirectory', name, at: by.atMs }, by);
     },
-    test: async ({ settings }) => testServers(deps, await sealed(settings)),
-    async preview({ name }) {
+    /** Nothing is recorded; the directory need not be set yet. */
+    test: async ({ settings }: { settings: DirectorySettings }) => testServers(deps, await sealed(settings)),
+    async preview({ name }: { name: string }): Promise<SyncPreview> {
       const plan = await readings.inTurn(() => planned(deps, name));
       if ('failure' in plan) throw silence(causeOf(plan.failure));
       return plan.preview;
     },
-    sync: ({ name, confirmed }, by) =>
+    /** `confirmed`: the operator has seen the difference; needed the first time, and where it is halted. */
+    sync: ({ name, confirmed }: { name: string; confirmed: boolean }, by: Actor): Promise<SyncPreview> =>
       readings.inTurn(async () => {
         const end = await synchronise(deps, name, confirmed, by);
         if (end.kind === 'silent') {

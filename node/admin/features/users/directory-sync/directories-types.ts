@@ -5,7 +5,6 @@ import type {
   ImportPreview,
   Some,
 } from '#node/admin/features/users/directory/directory-types.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export interface DirectoryRow {
   /** The password of its user is left out. */
@@ -110,17 +109,4 @@ export interface SyncPreview {
   readonly notAsked: readonly string[];
   /** Not empty: only an operator can let it happen. */
   readonly halts: readonly HaltReason[];
-}
-
-export interface DirectoriesService {
-  list(): Promise<readonly DirectoryRow[]>;
-  /** Password in clear; an empty one leaves that of the directory with this name, for the same servers. */
-  set(request: { settings: DirectorySettings }, by: Actor): Promise<void>;
-  /** Lists, people and their seats stay. */
-  remove(request: { name: string }, by: Actor): Promise<void>;
-  /** Nothing is recorded; the directory need not be set yet. */
-  test(request: { settings: DirectorySettings }): Promise<DirectoryTest>;
-  preview(request: { name: string }): Promise<SyncPreview>;
-  /** `confirmed`: the operator has seen the difference; needed the first time, and where it is halted. */
-  sync(request: { name: string; confirmed: boolean }, by: Actor): Promise<SyncPreview>;
 }

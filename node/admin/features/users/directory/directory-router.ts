@@ -3,14 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { followedServersSchema } from '#domain/users/directories.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DirectoryService } from './directory-types.ts';
 import { ENCODINGS } from './file-text.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly directory: DirectoryService;
-  }
-}
 
 const FILE_BASE64_MAX = 14 * 1024 * 1024; // Packed, some 200 MB of text.
 const VALUES_MAX = 500; // Offered while somebody types.

@@ -1,15 +1,23 @@
 /** The directory of people and the number of seats, from the read models; changes by their deciders. */
+
+import type { DirectoryNames } from '#domain/policy/directory-names.ts';
+import type { PersonFacts } from '#domain/policy/facts.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
-import { SEATS_STREAM, seatsDecider } from '#domain/users/seats.ts';
+import { SEATS_STREAM, type Seats, seatsDecider } from '#domain/users/seats.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { AskedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { DirectoryService } from './directory-types.ts';
+import type {
+  CertificatesRequest,
+  ImportedListRow,
+  ImportPreview,
+  ImportRequest,
+} from './directory-types.ts';
 import { planImport } from './plan-import.ts';
-import { readServer } from './read-server.ts';
-import { userView } from './user-view.ts';
+import { type ReadFile, readServer, type ServerRequest } from './read-server.ts';
+import { type PersonView, userView } from './user-view.ts';
 import { previewCertificates, writeCertificates } from './write-certificates.ts';
 
 const endsRules = (rules: readonly string[]): AdminRefusal =>
@@ -18,39 +26,49 @@ const endsRules = (rules: readonly string[]): AdminRefusal =>
     `Nobody would meet these rules any more. Look at the preview, and confirm it. ${rules.join('; ')}`,
   );
 
+export type DirectoryService = ReturnType<typeof directoryService>;
+
 export function directoryService(
   deps: ServiceDeps & {
     readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'>;
     readonly people: AskedPeople;
   },
-): DirectoryService {
+) {
   const { directory, people, reach } = deps.models;
   // What a directory answered when it was asked is not in the log: the past has the imported lists only.
   const query: AskedPeople = deps.past
     ? { ask: async () => {}, saidOf: () => [], about: (address) => directory.about(reach.namesOf(address)) }
     : deps.people;
   return {
-    async lists() {
+    async lists(): Promise<{
+      readonly lists: readonly ImportedListRow[];
+      readonly circles: readonly (readonly string[])[];
+    }> {
       const lists = directory.lists().map(({ name, state, entries, atMs, by }) => {
         return { name, kind: state.kind ?? 'people', size: entries.size, atMs, by };
       });
       return { lists, circles: directory.circles() };
     },
-    names: async () => directory.names(),
-    about: async ({ address }) => query.about(addressOf(address)),
-    async person({ address: written }) {
+    names: async (): Promise<DirectoryNames> => directory.names(),
+    /** As the rules are told it. */
+    about: async ({ address }: { address: string }): Promise<PersonFacts> => query.about(addressOf(address)),
+    /** The same, with where it is from. Directories that are asked when a mail needs them are asked now. */
+    async person({ address: written }: { address: string }): Promise<PersonView> {
       const address = addressOf(written);
       await query.ask([address]);
       const names = reach.namesOf(address);
       return userView(deps.models, names, query.about(address), query.saidOf(address));
     },
-    read(request) {
+    /** What a directory server has now, as a file to be previewed and imported. Changes nothing here. */
+    read(request: ServerRequest): Promise<ReadFile> {
       // As for a file: an attribute that somebody has is wanted again.
       const columns = [...request.columns, ...Object.keys(directory.names().attributes)];
       return readServer(deps.fetch, { ...request, columns }, directory);
     },
-    preview: async (request) => planImport(deps.models, request).preview,
-    async import(request, by) {
+    preview: async (request: ImportRequest): Promise<ImportPreview> =>
+      planImport(deps.models, request).preview,
+    /** `confirmed`: the operator has seen why it must be confirmed. */
+    async import(request: ImportRequest & { confirmed: boolean }, by: Actor): Promise<ImportPreview> {
       const { change, version, preview } = planImport(deps.models, request);
       if (preview.idleRules.length > 0 && !request.confirmed) throw endsRules(preview.idleRules);
       const { list, kind, size } = preview;
@@ -66,14 +84,15 @@ export function directoryService(
       await perform(deps, peopleListDecider, peopleListStream(list), command, by);
       return preview;
     },
-    async remove({ list }, by) {
+    async remove({ list }: { list: string }, by: Actor) {
       const command = { type: 'RemovePeopleList' as const, at: by.atMs };
       await perform(deps, peopleListDecider, peopleListStream(list), command, by);
     },
-    certificates: (request) => previewCertificates(deps, request, Date.now()),
-    writeCertificates: (request, by) => writeCertificates(deps, request, by),
-    seats: async () => people.seats(),
-    async limitSeats({ limit }, by) {
+    /** Certificates of our people that the directory lacks; changes nothing. */
+    certificates: (request: CertificatesRequest) => previewCertificates(deps, request, Date.now()),
+    writeCertificates: writeCertificates.bind(null, deps),
+    seats: async (): Promise<Seats> => people.seats(),
+    async limitSeats({ limit }: { limit: number | null }, by: Actor) {
       const command = { type: 'ChooseSeatLimit' as const, limit, at: by.atMs };
       await perform(deps, seatsDecider, SEATS_STREAM, command, by);
     },

@@ -1,14 +1,9 @@
 /** The directory of people for the management: lists that are imported, what they say of somebody, and seats. */
 
-import type { DirectoryNames } from '#domain/policy/directory-names.ts';
-import type { PersonFacts } from '#domain/policy/facts.ts';
 import type { ListKind } from '#domain/users/people-list.ts';
-import type { Seats } from '#domain/users/seats.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { LineProblem } from './parse-table.ts';
 import type { ListFile } from './read-list.ts';
-import type { ReadFile, ServerRequest } from './read-server.ts';
-import type { PersonView } from './user-view.ts';
+import type { ServerRequest } from './read-server.ts';
 
 export interface ImportedListRow {
   readonly name: string;
@@ -82,27 +77,4 @@ export interface CertificatesPreview {
   readonly hidden: Some<string>;
   /** What the server did not allow, and why. */
   readonly refused: Some<string>;
-}
-
-export interface DirectoryService {
-  lists(): Promise<{
-    readonly lists: readonly ImportedListRow[];
-    readonly circles: readonly (readonly string[])[];
-  }>;
-  names(): Promise<DirectoryNames>;
-  /** As the rules are told it. */
-  about(request: { address: string }): Promise<PersonFacts>;
-  /** The same, with where it is from. Directories that are asked when a mail needs them are asked now. */
-  person(request: { address: string }): Promise<PersonView>;
-  preview(request: ImportRequest): Promise<ImportPreview>;
-  /** What a directory server has now, as a file to be previewed and imported. Changes nothing here. */
-  read(request: ServerRequest): Promise<ReadFile>;
-  /** `confirmed`: the operator has seen why it must be confirmed. */
-  import(request: ImportRequest & { readonly confirmed: boolean }, by: Actor): Promise<ImportPreview>;
-  remove(request: { list: string }, by: Actor): Promise<void>;
-  /** Certificates of our people that the directory lacks; changes nothing. */
-  certificates(request: CertificatesRequest): Promise<CertificatesPreview>;
-  writeCertificates(request: CertificatesRequest, by: Actor): Promise<CertificatesPreview>;
-  seats(): Promise<Seats>;
-  limitSeats(request: { limit: number | null }, by: Actor): Promise<void>;
 }

@@ -2,13 +2,6 @@
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { ErasureService } from './erasure-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly erasure: ErasureService;
-  }
-}
 
 const address = line(320).min(3);
 const position = z.string().regex(/^[1-9]\d{0,18}$/);

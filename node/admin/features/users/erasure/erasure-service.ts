@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import type { ErasedKind, Remaining } from '#domain/users/erasure/erasure.ts';
 import { countsOf, type Erasable, isWorthErasing } from '#domain/users/erasure/erasure.ts';
 import type { Consequence } from '#domain/users/erasure/statement.ts';
 import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
@@ -9,12 +10,34 @@ import { withApproval } from '#node/admin/features/access/approvals/require-appr
 import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ErasureRecord } from '#projections/erasures.ts';
 import { type EraseDeps, executeErasure } from './erase.ts';
-import type { ErasurePreview, ErasureRow, ErasureService } from './erasure-types.ts';
 import { findPersonalData } from './find-personal-data.ts';
+
+export interface ErasurePreview {
+  /** Canonical, in lower case. */
+  readonly address: string;
+  /** False: nothing is held that can be erased. */
+  readonly isPossible: boolean;
+  readonly goes: readonly { readonly kind: ErasedKind; readonly count: number }[];
+  readonly remains: readonly Remaining[];
+  readonly follows: readonly Consequence[];
+  /** Of the same person, as far as lists know: each is erased by itself. */
+  readonly otherAddresses: readonly string[];
+  /** Mails from or to it that are queued or held, and gateways that did not say what they have. */
+  readonly waiting: { readonly mails: number; readonly silent: readonly string[] };
+}
+
+export interface ErasureRow {
+  readonly address: string;
+  /** Of the statement in the log; null while it is under way. */
+  readonly position: string | null;
+  readonly atMs: number;
+  readonly actor: string;
+  readonly reason: string;
+}
 
 const INTERRUPTED_MS = 60_000; // Until then the gateway that began it is thought to be at work.
 
@@ -26,11 +49,18 @@ const fail = (error: Error): never => {
   throw toRefusal(error);
 };
 
-export function erasureService(deps: ErasureDeps): ErasureService {
+export type ErasureService = ReturnType<typeof erasureService>;
+
+export function erasureService(deps: ErasureDeps) {
   const { erasures } = deps.models;
   return {
-    preview: ({ address }) => previewOf(deps, address).catch(fail),
-    async erase(request, by) {
+    preview: ({ address }: { address: string }): Promise<ErasurePreview> =>
+      previewOf(deps, address).catch(fail),
+    /** `confirm`: the address once more. Refused while mail waits, unless `despiteWaiting`. */
+    async erase(
+      request: { address: string; confirm: string; despiteWaiting: boolean },
+      by: Actor,
+    ): Promise<ErasureRow> {
       const { address, isPossible, waiting, remains } = await previewOf(deps, request.address).catch(fail);
       if (addressKey(request.confirm) !== address)
         throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
@@ -43,12 +73,14 @@ export function erasureService(deps: ErasureDeps): ErasureService {
       );
       return rowOf(erasures.lastOf(address)!);
     },
-    list: async () =>
+    /** Newest first. */
+    list: async (): Promise<readonly ErasureRow[]> =>
       erasures
         .all()
         .sort((a, b) => Number(b.position - a.position))
         .map(rowOf),
-    async proof({ address: input, position }) {
+    /** The signed statement of the last erasure of the address, or of that at `position`, as a text file. */
+    async proof({ address: input, position }: { address: string; position: string | null }): Promise<string> {
       const address = addressKey(addressOf(input));
       const ended = erasures.all().filter((item) => item.address === address && item.underWay === null);
       const found = ended.findLast((item) => position === null || String(item.position) === position);

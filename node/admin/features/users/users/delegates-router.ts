@@ -1,13 +1,6 @@
 /** Procedures about who reads the mail of absent people. */
 import { z } from 'zod';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import type { DelegatesService } from './delegates-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly deputies: DelegatesService;
-  }
-}
 
 const address = line(320).min(3);
 const time = z.number().int().min(0).max(8_640_000_000_000_000);

@@ -1,11 +1,28 @@
 /** Deputies of absent people, from the read models; changes by their decider. */
 import { deputyDecider, deputyStream, goesInCircles } from '#domain/users/deputy.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { DelegatesService } from './delegates-types.ts';
 import { addressOf } from './parse-address.ts';
 
-export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => number }): DelegatesService {
+export interface DeputyRow {
+  /** Of the absent one. */
+  readonly address: string;
+  readonly deputy: string;
+  readonly fromMs: number;
+  /** Exclusive. */
+  readonly untilMs: number;
+  /** The absent one gets the mail, too. */
+  readonly keepsMail: boolean;
+  readonly withPrivate: boolean;
+  /** Now, and not only later. */
+  readonly isActive: boolean;
+}
+
+export type AppointRequest = Omit<DeputyRow, 'isActive'>;
+
+export type DelegatesService = ReturnType<typeof delegatesService>;
+
+export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => number }) {
   const { models, nowMs } = deps;
   const ours = (text: string): string => {
     const address = addressOf(text);
@@ -13,7 +30,8 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
     throw new AdminRefusal('not-allowed', `${address} is in none of our mail domains.`);
   };
   return {
-    async list() {
+    /** Present and future ones, by the address of the absent one. */
+    async list(): Promise<readonly DeputyRow[]> {
       const now = nowMs();
       return [...models.deputies.all()]
         .filter(({ until }) => until > now)
@@ -25,7 +43,8 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
           isActive: from <= now,
         }));
     },
-    async appoint({ fromMs, untilMs, keepsMail, withPrivate, ...names }, by) {
+    /** Takes the place of an earlier one for the same person. */
+    async appoint({ fromMs, untilMs, keepsMail, withPrivate, ...names }: AppointRequest, by: Actor) {
       const [address, deputy] = [ours(names.address), ours(names.deputy)];
       if (models.people.organisationOf(address) !== models.people.organisationOf(deputy))
         throw new AdminRefusal('not-allowed', 'A deputy has to be of the same organisation.');
@@ -35,7 +54,7 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
       const command = { type: 'AppointDeputy' as const, ...ship, at: by.atMs };
       await perform(deps, deputyDecider, deputyStream(address), command, by);
     },
-    async dismiss({ address }, by) {
+    async dismiss({ address }: { address: string }, by: Actor) {
       const command = { type: 'DismissDeputy' as const, at: by.atMs };
       await perform(deps, deputyDecider, deputyStream(addressOf(address)), command, by);
     },

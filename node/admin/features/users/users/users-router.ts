@@ -14,13 +14,6 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import type { UsersService } from './users-types.ts';
-
-declare module '#node/admin/server/api/context.ts' {
-  interface AdminServices {
-    readonly people: UsersService;
-  }
-}
 
 const ADDRESS_CHARS_MAX = 320;
 const LIST_BASE64_MAX = 14 * 1024 * 1024; // 10 MB: an LDIF with photos is cut by its exporter.

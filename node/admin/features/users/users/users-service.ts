@@ -1,18 +1,22 @@
 /** People and mail domains of the management, from the read models; changes by their deciders. */
-import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
+
+import { mailDomainDecider, mailDomainStream, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
+import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
 import { matches, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { enrollList } from './enroll-list.ts';
 import { addressOf, domainOf } from './parse-address.ts';
-import type { UsersService } from './users-types.ts';
+import type { MailDomainRow, MailLanguage, PersonRow } from './users-types.ts';
 
-export function usersService(deps: ServiceDeps): UsersService {
+export type UsersService = ReturnType<typeof usersService>;
+
+export function usersService(deps: ServiceDeps) {
   const { models } = deps;
   return {
-    async list(request) {
+    async list(request: PageRequest): Promise<Page<PersonRow>> {
       const rows = [...models.people.people()]
         .filter((person) => matches(request.search, person.address, person.name))
         .sort((a, b) => (a.address < b.address ? -1 : 1))
@@ -26,7 +30,7 @@ export function usersService(deps: ServiceDeps): UsersService {
         }));
       return paginate(rows, request);
     },
-    async enroll({ address, name }, by) {
+    async enroll({ address, name }: { address: string; name: string }, by: Actor) {
       const canonical = addressOf(address);
       const domain = models.people.domainOf(canonical);
       if (!domain) throw new AdminRefusal('not-allowed', 'This address is in none of our mail domains.');
@@ -40,12 +44,14 @@ export function usersService(deps: ServiceDeps): UsersService {
         await perform(deps, personDecider, stream, { type: 'LinkPerson', link: null, at: by.atMs }, own);
       }
     },
-    enrollList: ({ bytes }, by) => enrollList(deps, bytes, by),
-    async withdraw({ address }, by) {
+    /** Everybody in a CSV or LDIF file; who is refused does not stop the others. */
+    enrollList: ({ bytes }: { bytes: Uint8Array }, by: Actor) => enrollList(deps, bytes, by),
+    /** Takes the seat; keys stay for reading old mail. */
+    async withdraw({ address }: { address: string }, by: Actor) {
       const canonical = addressOf(address);
       await perform(deps, personDecider, personStream(canonical), { type: 'RemovePerson', at: by.atMs }, by);
     },
-    async domains() {
+    async domains(): Promise<readonly MailDomainRow[]> {
       const people = [...models.people.people()];
       return [...models.people.domains()].map(
         ({ domain, organisation, settings, recipientCheck, published, sinceMs }) => ({
@@ -59,7 +65,11 @@ export function usersService(deps: ServiceDeps): UsersService {
         }),
       );
     },
-    async addDomain({ domain, organisation }, by) {
+    /** `organisation`: absent: the first one. */
+    async addDomain(
+      { domain, organisation }: { domain: string; organisation?: string | undefined },
+      by: Actor,
+    ) {
       const canonical = domainOf(domain);
       const chosen = knownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
       const settings = {
@@ -76,7 +86,7 @@ export function usersService(deps: ServiceDeps): UsersService {
       };
       await perform(deps, mailDomainDecider, mailDomainStream(canonical), command, by);
     },
-    async setDomainLanguage({ domain, language }, by) {
+    async setDomainLanguage({ domain, language }: { domain: string; language: MailLanguage }, by: Actor) {
       const canonical = domainOf(domain);
       const known = [...models.people.domains()].find((row) => row.domain === canonical);
       if (!known) throw new AdminRefusal('unknown', 'This is not one of our mail domains.');
@@ -84,15 +94,15 @@ export function usersService(deps: ServiceDeps): UsersService {
       const command = { type: 'ChangeMailDomain' as const, settings, at: by.atMs };
       await perform(deps, mailDomainDecider, mailDomainStream(canonical), command, by);
     },
-    async setRecipientCheck({ domain, check }, by) {
+    async setRecipientCheck({ domain, check }: { domain: string; check: RecipientCheck }, by: Actor) {
       const command = { type: 'ChooseRecipientCheck' as const, check, at: by.atMs };
       await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
     },
-    async setPublished({ domain, published }, by) {
+    async setPublished({ domain, published }: { domain: string; published: boolean }, by: Actor) {
       const command = { type: 'ChoosePublication' as const, published, at: by.atMs };
       await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
     },
-    async removeDomain({ domain }, by) {
+    async removeDomain({ domain }: { domain: string }, by: Actor) {
       const canonical = domainOf(domain);
       await perform(
         deps,

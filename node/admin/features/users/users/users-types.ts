@@ -1,6 +1,5 @@
 /** People and mail domains for the management. */
 import type { RecipientCheck } from '#domain/users/mail-domain.ts';
-import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 
 export interface PersonRow {
   readonly address: string;
@@ -33,22 +32,6 @@ export interface EnrolledEntry {
   readonly outcome: 'enrolled' | 'already-known' | 'refused';
   /** Why it was refused. */
   readonly note: string;
-}
-
-export interface UsersService {
-  list(request: PageRequest): Promise<Page<PersonRow>>;
-  enroll(request: { address: string; name: string }, by: Actor): Promise<void>;
-  /** Everybody in a CSV or LDIF file; who is refused does not stop the others. */
-  enrollList(request: { bytes: Uint8Array }, by: Actor): Promise<readonly EnrolledEntry[]>;
-  /** Takes the seat; keys stay for reading old mail. */
-  withdraw(request: { address: string }, by: Actor): Promise<void>;
-  domains(): Promise<readonly MailDomainRow[]>;
-  /** `organisation`: absent: the first one. */
-  addDomain(request: { domain: string; organisation?: string | undefined }, by: Actor): Promise<void>;
-  setDomainLanguage(request: { domain: string; language: MailLanguage }, by: Actor): Promise<void>;
-  setRecipientCheck(request: { domain: string; check: RecipientCheck }, by: Actor): Promise<void>;
-  setPublished(request: { domain: string; published: boolean }, by: Actor): Promise<void>;
-  removeDomain(request: { domain: string }, by: Actor): Promise<void>;
 }
 
 // ── Policy ──────────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import type { WebmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
-import type { WebmailService } from '#node/admin/features/partners/webmail/webmail-types.ts';
 import { awaitReadModels, metaOf } from '#node/admin/server/api/service-deps.ts';
 import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';

@@ -1,5 +1,5 @@
 /** Channels and history of alarms in memory, for the tests of the page. */
-import type { AlertsService, ChannelRow } from '#node/admin/features/monitoring/alerts/alerts-types.ts';
+import type { AlertsService, ChannelRow } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 
 export function demoAlarms(nowMs: number): AlertsService {
   const failure = { sinceMs: nowMs - 600_000, lastMs: nowMs, problem: 'status 503' };

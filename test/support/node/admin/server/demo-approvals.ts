@@ -1,6 +1,9 @@
 /** Requests for consent for the management's own tests: one that waits, one that was used, kept in memory. */
 import { CHOSEN_ACTS, type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
-import type { ApprovalRow, ApprovalsService } from '#node/admin/features/access/approvals/approvals-types.ts';
+import type {
+  ApprovalRow,
+  ApprovalsService,
+} from '#node/admin/features/access/approvals/approvals-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const HOUR = 3_600_000;

@@ -1,7 +1,7 @@
 /** Our own authorities in memory, for the tests of the management itself. */
 
+import type { AuthoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import type {
-  AuthoritiesService,
   AuthorityRow,
   UndecidedAuthority,
   WaitingRequest,

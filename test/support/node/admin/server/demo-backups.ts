@@ -1,6 +1,7 @@
 /** Backups for the management's own tests, kept in memory: none are planned at first, and each one that is begun is tested. */
 
-import type { BackupPlanRow, BackupService } from '#node/admin/features/system/backup/backup-types.ts';
+import type { BackupService } from '#node/admin/features/system/backup/backup-service.ts';
+import type { BackupPlanRow } from '#node/admin/features/system/backup/backup-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { NamedRun } from '#projections/backups.ts';
 

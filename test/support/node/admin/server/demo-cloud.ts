@@ -5,8 +5,8 @@ import type { ExchangeSetup } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
 import { supportRequest } from '#domain/mail/cloud-setup/support-request.ts';
 import { usualHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
-import type { CloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-types.ts';
-import type { CloudServerRow, CloudService } from '#node/admin/features/mail/cloud/cloud-types.ts';
+import type { CloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
+import type { CloudServerRow, CloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
 import type { TestFinding } from '#node/admin/features/mail/cloud/test-message.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 

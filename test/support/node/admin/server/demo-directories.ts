@@ -7,10 +7,8 @@ import {
   directorySchema,
 } from '#domain/users/directories.ts';
 import type { ImportPreview } from '#node/admin/features/users/directory/directory-types.ts';
-import type {
-  DirectoriesService,
-  SyncPreview,
-} from '#node/admin/features/users/directory-sync/directories-types.ts';
+import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import type { SyncPreview } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { isStale } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';

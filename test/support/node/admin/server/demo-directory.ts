@@ -1,7 +1,7 @@
 /** A directory of people for the management's own tests: the real one, without a log. */
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
-import type { DirectoryService } from '#node/admin/features/users/directory/directory-types.ts';
+import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { planImport } from '#node/admin/features/users/directory/plan-import.ts';
 import { userView } from '#node/admin/features/users/directory/user-view.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';

@@ -1,6 +1,6 @@
 /** DKIM keys of one mail domain for the management's own tests, kept in memory. */
 import type { MailChecks } from '#domain/mail/dkim/mail-checks.ts';
-import type { DkimKeysRow, DkimService } from '#node/admin/features/mail/dkim/dkim-types.ts';
+import type { DkimKeysRow, DkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const DAY = 86_400_000;

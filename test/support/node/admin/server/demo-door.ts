@@ -2,8 +2,8 @@
 import { stringify } from 'yaml';
 import { type ConnectionRule, readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
+import type { ConnectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { limitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import type { ConnectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';

@@ -1,6 +1,6 @@
 /** Erasure, the export of the log and its time stamps for the management's own tests, kept in memory. */
 import { Readable } from 'node:stream';
-import type { ErasureRow } from '#node/admin/features/users/erasure/erasure-types.ts';
+import type { ErasureRow } from '#node/admin/features/users/erasure/erasure-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 

@@ -1,6 +1,7 @@
 /** A mass import that is through at once, for the management's own tests. */
 
-import type { ImportsService, JobEntry } from '#node/admin/features/pki/imports/imports-types.ts';
+import type { ImportsService } from '#node/admin/features/pki/imports/imports-service.ts';
+import type { JobEntry } from '#node/admin/features/pki/imports/imports-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const entry = (change: Partial<JobEntry>): JobEntry => ({

@@ -4,7 +4,7 @@ import type {
   IssuanceService,
   ProfileRow,
   ReissueProgress,
-} from '#node/admin/features/pki/authorities/issuance-types.ts';
+} from '#node/admin/features/pki/authorities/issuance-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export function demoIssuance(perform: (name: string, by: Actor) => void): IssuanceService {

@@ -1,6 +1,6 @@
 /** Authorities of others that issue, in memory, for the tests of the management itself. */
 
-import type { IssuerRow, IssuersService } from '#node/admin/features/pki/authorities/issuers-types.ts';
+import type { IssuerRow, IssuersService } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export function demoIssuers(nowMs: number, done: (name: string, by: Actor) => void): IssuersService {

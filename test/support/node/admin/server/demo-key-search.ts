@@ -1,6 +1,6 @@
 /** Key servers for the tests of the management: one directory that knows everybody, one server that is silent. */
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
-import type { KeySearchService } from '#node/admin/features/pki/key-search/key-search-types.ts';
+import type { KeySearchService } from '#node/admin/features/pki/key-search/key-search-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const DAY = 86_400_000;

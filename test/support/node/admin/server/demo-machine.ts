@@ -1,7 +1,7 @@
 /** Machines, their certificates and their network for the management's own tests, kept in memory. */
 
 import type { MachineState } from '#node/admin/features/system/host/system-types.ts';
-import type { NetworkView } from '#node/admin/features/system/network/network-types.ts';
+import type { NetworkView } from '#node/admin/features/system/network/network-service.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';

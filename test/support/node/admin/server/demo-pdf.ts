@@ -1,7 +1,7 @@
 /** PDF mail for the management's own tests: one pair, kept in memory. */
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
-import type { PdfPairDetail, PdfService } from '#node/admin/features/partners/pdf/pdf-types.ts';
+import type { PdfPairDetail, PdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { templatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 

@@ -3,7 +3,7 @@
 import type {
   TimeStampServerRow,
   TimeStampsService,
-} from '#node/admin/features/pki/time-stamps/time-stamps-types.ts';
+} from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export function demoTimeStamps(nowMs: number, done: (name: string, by: Actor) => void): TimeStampsService {

@@ -1,5 +1,5 @@
 /** TLS on the way out for the tests of all pages: one domain that is proven, and one that has failed. */
-import type { TlsOutService } from '#node/admin/features/mail/tls-out/tls-out-types.ts';
+import type { TlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
 
 export const demoTlsOut: TlsOutService = {
   check: async ({ domain }) => ({

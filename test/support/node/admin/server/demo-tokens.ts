@@ -1,6 +1,7 @@
 /** Tokens for the tests of the pages, kept in memory. No machine can call with them. */
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { TokenRow, TokensService } from '#node/admin/server/rest/tokens-types.ts';
+import type { TokensService } from '#node/admin/server/rest/tokens-service.ts';
+import type { TokenRow } from '#node/admin/server/rest/tokens-types.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -1,6 +1,6 @@
 /** Two gateways and a witness with a new version on offer, for the tests of the management. */
 
-import type { UpgradeRow, UpgradeService } from '#node/admin/features/system/upgrade/upgrade-types.ts';
+import type { UpgradeRow, UpgradeService } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const gateways = ['gw-2', 'gw-1'];

@@ -9,13 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { REQUEST_LASTS_MS } from '#domain/admin/approvals/approval.ts';
+import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-types.ts';
+import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import type {
-  CertificatesService,
-  ExportedFile,
-} from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 

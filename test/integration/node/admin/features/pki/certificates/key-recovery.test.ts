@@ -11,11 +11,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import type {
-  CertificatesService,
-  RecoverableKey,
-} from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';

@@ -2,11 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
+import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import type {
-  CertificatesService,
-  ImportEntry,
-} from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 import { Gnupg } from '../../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 

@@ -11,8 +11,8 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { reachDecider, reachStream } from '#domain/pki/partners/key-assignments.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import { exportMany } from '#node/admin/features/pki/certificates/export-many.ts';
+import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { directorySchema } from '#domain/users/directories.ts';
+import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
-import type { DirectoryService } from '#node/admin/features/users/directory/directory-types.ts';
+import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';

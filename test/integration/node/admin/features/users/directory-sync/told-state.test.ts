@@ -6,8 +6,8 @@ import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-reco
 import { directorySchema } from '#domain/users/directories.ts';
 import type { CommandContext } from '#node/admin/cli/command.ts';
 import { directoriesList } from '#node/admin/cli/directories-commands.ts';
+import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-types.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';

@@ -8,10 +8,10 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { keySourceSchema } from '#domain/pki/partners/key-search.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type {
   CertificatesPreview,
-  DirectoryService,
   ImportPreview,
 } from '#node/admin/features/users/directory/directory-types.ts';
 import { fileOf } from '#node/admin/features/users/directory/exported-entries.ts';

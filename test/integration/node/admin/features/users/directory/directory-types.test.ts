@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
+import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
-import type { DirectoryService } from '#node/admin/features/users/directory/directory-types.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
