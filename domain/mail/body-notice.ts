@@ -9,13 +9,13 @@ import { endOfTag } from '#domain/formats/html/html-tokens.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { statusTexts } from './status-texts.ts';
 import { firstTexts, isHtml, type Replacement, textInstead, textOfPart, withReplaced } from './text-parts.ts';
 
 export function bodyNotice(status: string, language: Language, own: NoticeText | undefined): string {
   const builtIn = { subject: '', text: statusTexts(language)('bodyFrame', { status }) };
-  return inOwnWords(own, builtIn, { status }).text;
+  return applyCustomText(own, builtIn, { status }).text;
 }
 
 export interface BodyWord {

@@ -22,7 +22,7 @@ import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { tidyField } from '#domain/formats/mime/tidy-field.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { type ReportKind, reportLanguages, reportTexts } from './report-texts.ts';
 
 export interface DsnRecipient {
@@ -172,7 +172,7 @@ export function reportText({
     subject: about === '' ? title : t('subjectLine', { title, subject: about }),
     text: [t(`kinds.${kind}.greeting`), '', t(`kinds.${kind}.recipients`), ...lines, '', closing].join('\n'),
   };
-  return inOwnWords(own, builtIn, { recipients: lines.join('\n'), subject: about });
+  return applyCustomText(own, builtIn, { recipients: lines.join('\n'), subject: about });
 }
 
 /** RFC 3464 §2: fields of the mail, then a group for each recipient. */

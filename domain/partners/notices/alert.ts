@@ -1,6 +1,6 @@
 /** What somebody reads whom a rule alerts: people, rules, time and trace id of a mail; never a word of the mail itself. Pure. */
 import type { Language } from '#domain/kernel/language.ts';
-import { inOwnWords, type NoticeText } from './notice-template.ts';
+import { applyCustomText, type NoticeText } from './notice-template.ts';
 import { noticeTexts } from './notice-texts.ts';
 
 export interface AlertFacts {
@@ -33,7 +33,7 @@ export function alertText(facts: AlertFacts): NoticeText {
     t('ruleAlert.closing'),
   ];
   const builtIn = { subject: t('ruleAlert.subject'), text: paragraphs.join('\n\n') };
-  const notice = inOwnWords(facts.own, builtIn, { recipients, sender, time, trace });
+  const notice = applyCustomText(facts.own, builtIn, { recipients, sender, time, trace });
   if (!facts.pause) return notice;
   const { count, untilMs } = facts.pause;
   return { ...notice, text: `${notice.text}\n\n${t('ruleAlert.pause', { count, time: timeOf(untilMs) })}` };

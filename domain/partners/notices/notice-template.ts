@@ -19,7 +19,7 @@ export const noticeTemplateStream = (domain: string): string => `notice-template
  * `returned`: the gateway itself sends the mail back; `failed`, `delayed`, `relayed`: delivery reports; `body`: the report
  * about a mail's protection, within its text.
  */
-export const NOTICE_WORDS = {
+export const NOTICE_PLACEHOLDERS = {
   acknowledge: ['recipients', 'subject', 'date'],
   alert: ['recipients', 'sender', 'time', 'trace'],
   returned: ['recipients', 'subject'],
@@ -29,8 +29,8 @@ export const NOTICE_WORDS = {
   body: ['status'],
 } as const;
 
-export type NoticeKind = keyof typeof NOTICE_WORDS;
-export const NOTICE_KINDS = Object.keys(NOTICE_WORDS) as readonly NoticeKind[];
+export type NoticeKind = keyof typeof NOTICE_PLACEHOLDERS;
+export const NOTICE_KINDS = Object.keys(NOTICE_PLACEHOLDERS) as readonly NoticeKind[];
 
 const line = prose.max(200).regex(/^[^\n]*$/, 'one line');
 const noticeSchema = z.strictObject({ subject: line.default(''), text: prose.default('') });
@@ -70,8 +70,8 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
   const languages = Object.keys(template) as Language[];
   return languages.flatMap((language) =>
     NOTICE_KINDS.flatMap((kind) => {
-      const known: readonly string[] = NOTICE_WORDS[kind];
-      const needed = NOTICE_WORDS[kind][0];
+      const known: readonly string[] = NOTICE_PLACEHOLDERS[kind];
+      const needed = NOTICE_PLACEHOLDERS[kind][0];
       const { subject, text } = template[language][kind];
       const unknown = (['subject', 'text'] as const).flatMap((field) =>
         wordsIn(field === 'subject' ? subject : text)
@@ -88,7 +88,7 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
 }
 
 /** `own` over what is built in; values stand in it as they are. */
-export function inOwnWords(
+export function applyCustomText(
   own: NoticeText | undefined,
   builtIn: NoticeText,
   values: Readonly<Record<string, string>>,

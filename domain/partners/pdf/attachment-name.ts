@@ -6,9 +6,9 @@
  */
 
 /** File systems take 255 octets; a character of UTF-8 has up to four. A reader adds a folder and a number. */
-const NAME_OCTETS_MAX = 180;
+const NAME_BYTES_MAX = 180;
 /** Longer endings are no endings. */
-const ENDING_CHARS_MAX = 12;
+const EXTENSION_CHARS_MAX = 12;
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\ufffe\uffff]|\p{Cs}/gu;
 /** Marks of direction turn `gpj.exe` into `exe.jpg` to the eye; the others are not seen at all. */
 const HIDDEN = /[\u00ad\u061c\u200b-\u200f\u202a-\u202e\u2060-\u206f\ufeff\u{e0000}-\u{e0fff}]/gu;
@@ -26,7 +26,7 @@ export function safeName(given: string, fallback: string): string {
     .replace(/\s+/g, ' ')
     .replace(/^[. ]+|[. ]+$/g, '');
   if (/^_*$/.test(clean)) return fallback;
-  return shortened(DEVICES.test(clean) ? `_${clean}` : clean);
+  return truncate(DEVICES.test(clean) ? `_${clean}` : clean);
 }
 
 /** Each name once; the second `a.pdf` becomes `a (2).pdf`. Upper and lower case are the same to some systems. */
@@ -52,17 +52,17 @@ const keyOf = (name: string): string => name.normalize('NFC').toLowerCase();
 
 function partsOf(name: string): { stem: string; ending: string } {
   const dot = name.lastIndexOf('.');
-  const isEnding = dot > 0 && name.length - dot <= ENDING_CHARS_MAX;
-  return isEnding ? { stem: name.slice(0, dot), ending: name.slice(dot) } : { stem: name, ending: '' };
+  const hasExtension = dot > 0 && name.length - dot <= EXTENSION_CHARS_MAX;
+  return hasExtension ? { stem: name.slice(0, dot), ending: name.slice(dot) } : { stem: name, ending: '' };
 }
 
-function shortened(name: string): string {
+function truncate(name: string): string {
   const { stem, ending } = partsOf(name);
-  let room = NAME_OCTETS_MAX - octetsOf(ending);
-  if (octetsOf(stem) <= room) return name;
+  let room = NAME_BYTES_MAX - byteLength(ending);
+  if (byteLength(stem) <= room) return name;
   let kept = '';
   for (const character of stem) {
-    room -= octetsOf(character);
+    room -= byteLength(character);
     if (room < 0) break;
     kept += character;
   }
@@ -70,7 +70,7 @@ function shortened(name: string): string {
 }
 
 /** In UTF-8. */
-function octetsOf(text: string): number {
+function byteLength(text: string): number {
   let count = 0;
   for (const character of text) {
     const codePoint = character.codePointAt(0)!;

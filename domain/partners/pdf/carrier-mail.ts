@@ -16,7 +16,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
 /** Trace, people, threads, and how urgent it is. */
-const OUTSIDE = new Set([
+const OUTER_FIELDS = new Set([
   'received',
   'date',
   'from',
@@ -36,7 +36,7 @@ const OUTSIDE = new Set([
 ]);
 
 /** Who a mail is from and to. */
-const PEOPLE = ['from', 'sender', 'reply-to', 'to', 'cc'];
+const ADDRESS_FIELDS = ['from', 'sender', 'reply-to', 'to', 'cc'];
 
 export interface CarrierFacts {
   /** Of the mail, without Bcc and commands. */
@@ -60,8 +60,8 @@ export interface CarrierFacts {
 /** The whole mail in pieces, 7bit; the PDF is asked for once. */
 export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
   const t = noticeTexts(facts.language);
-  const outside = new Set([...OUTSIDE, ...facts.added]);
-  const people = facts.ownCopyFor === null ? [] : PEOPLE;
+  const outside = new Set([...OUTER_FIELDS, ...facts.added]);
+  const people = facts.ownCopyFor === null ? [] : ADDRESS_FIELDS;
   const fields = facts.header.fields
     .filter((field) => outside.has(field.key) && field.key !== 'subject' && !field.key.startsWith('content-'))
     .filter((field) => !people.includes(field.key))
@@ -103,8 +103,8 @@ function textPart(facts: CarrierFacts): Iterable<Uint8Array> {
     structuredField('Content-Language', language),
     structuredField('Content-Transfer-Encoding', 'quoted-printable'),
   ]);
-  const octets = utf8Bytes(`${text.replace(/\r?\n|\r/g, '\r\n')}\r\n`);
-  return entityPieces(fields, encodeQuotedPrintable([octets]));
+  const bytes = utf8Bytes(`${text.replace(/\r?\n|\r/g, '\r\n')}\r\n`);
+  return entityPieces(fields, encodeQuotedPrintable([bytes]));
 }
 
 function pdfPart(fileName: string, pdf: Iterable<Uint8Array>): Iterable<Uint8Array> {

@@ -7,21 +7,21 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { PdfLanguage } from './template.ts';
 
 /** Date and time with the offset from UTC; the field as it stands when it is none (RFC 5322 §3.3). */
-export function dateInWords(field: string, language: PdfLanguage): string {
-  const read = readDate(field);
+export function formatDateField(field: string, language: PdfLanguage): string {
+  const read = parseDateField(field);
   if (read === null) return field;
-  const words = inWords(read.localMs, language);
+  const words = formatDateTime(read.localMs, language);
   return read.offset === '' ? `${words} UTC` : `${words} (UTC${read.offset})`;
 }
 
 /** For the writer, whose clock it is; null for a field that is no date. */
-export function ownTimeInWords(field: string, language: PdfLanguage): string | null {
-  const read = readDate(field);
-  return read === null ? null : inWords(read.localMs, language);
+export function formatSenderTime(field: string, language: PdfLanguage): string | null {
+  const read = parseDateField(field);
+  return read === null ? null : formatDateTime(read.localMs, language);
 }
 
 /** `offset` is empty for UTC. */
-function readDate(field: string): { localMs: number; offset: string } | null {
+function parseDateField(field: string): { localMs: number; offset: string } | null {
   const bare = field.replace(/\([^()]*\)/g, '').trim();
   const offset = /(?<=[\s\d])([+-])(\d\d)(\d\d)$/.exec(bare);
   // Without a zone it would be read on the clock of this machine.
@@ -39,7 +39,7 @@ function readDate(field: string): { localMs: number; offset: string } | null {
 const formats = new Map<PdfLanguage, Intl.DateTimeFormat>();
 
 /** Date and time of UTC. */
-export function inWords(ms: number, language: PdfLanguage): string {
+export function formatDateTime(ms: number, language: PdfLanguage): string {
   let format = formats.get(language);
   if (format === undefined) {
     const options = { dateStyle: 'long', timeStyle: 'short', timeZone: 'UTC' } as const;
@@ -50,14 +50,14 @@ export function inWords(ms: number, language: PdfLanguage): string {
 }
 
 /** A day of UTC. */
-export const dayInWords = (ms: number, language: PdfLanguage): string =>
+export const formatDay = (ms: number, language: PdfLanguage): string =>
   new Intl.DateTimeFormat(localeOf(language), {
     dateStyle: 'long',
     timeZone: 'UTC',
   }).format(ms);
 
 /** From when to when, on the clock that it was written by; `end` null: not known. Whole days end before `end`. */
-export function rangeInWords(
+export function formatDateRange(
   startMs: number,
   endMs: number | null,
   isWholeDays: boolean,
@@ -76,7 +76,7 @@ export function rangeInWords(
 }
 
 /** A size in octets as people write it. */
-export function sizeInWords(sizeBytes: number, language: PdfLanguage): string {
+export function formatSize(sizeBytes: number, language: PdfLanguage): string {
   const [unit, digits, divisor] =
     sizeBytes < 1_000_000 ? (['kB', 0, 1_000] as const) : (['MB', 1, 1_000_000] as const);
   const number = new Intl.NumberFormat(language, { maximumFractionDigits: digits });

@@ -5,7 +5,7 @@ import type { PdfLanguage, PdfTemplate } from './template.ts';
 import type { TemplateRecord } from './template-record.ts';
 
 /** `fallbackName` stands for the organisation where the record names none. */
-export function templateInUse(
+export function effectiveTemplate(
   record: TemplateRecord,
   language: PdfLanguage,
   fallbackName: string,

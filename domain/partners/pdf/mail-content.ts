@@ -15,14 +15,14 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isolated } from '#domain/kernel/text/bidi.ts';
 
 /** A long thread has a hundred kilobytes; the markup of a newsletter one megabyte. */
-const TEXT_OCTETS_MAX = 4 * 1024 * 1024;
+const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
-export function textOf(octets: Octets, entity: MimeEntity): { text: string; isCut: boolean } {
+export function textOf(bytes: Octets, entity: MimeEntity): { text: string; isCut: boolean } {
   const pieces: Uint8Array[] = [];
   let sizeBytes = 0;
   let isCut = false;
-  for (const piece of decodedBody(octets, entity)) {
-    const room = TEXT_OCTETS_MAX - sizeBytes;
+  for (const piece of decodedBody(bytes, entity)) {
+    const room = TEXT_BYTES_MAX - sizeBytes;
     isCut = piece.length > room;
     const kept = Uint8Array.from(isCut ? piece.subarray(0, room) : piece); // A piece is only lent.
     pieces.push(kept);
@@ -168,7 +168,7 @@ function headingOf(header: Header): MailHeading {
 }
 
 /** Each name ordered by itself: a right-to-left one would take the addresses beside it along. */
-function peopleIn(value: string): string {
+function formatAddresses(value: string): string {
   const list = parseAddressList(value);
   if (!list.ok || list.mailboxes.length === 0) {
     const text = cleanLine(decodeEncodedWords(value));
@@ -183,7 +183,7 @@ function peopleIn(value: string): string {
 
 function addressesOf(header: Header, key: string): string {
   const text = fieldsNamed(header, key)
-    .map((field) => peopleIn(field.value))
+    .map((field) => formatAddresses(field.value))
     .join(', ');
   return text.length <= ADDRESSES_CHARS_MAX ? text : `${text.slice(0, ADDRESSES_CHARS_MAX)} …`;
 }

@@ -8,7 +8,7 @@ import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import type { PdfInvitation } from './pdf-invitation.ts';
-import { type PdfPair, passwordInForce } from './pdf-pair.ts';
+import { currentPassword, type PdfPair } from './pdf-pair.ts';
 
 export interface PdfFacts {
   /** A password of the pair is in force. */
@@ -17,7 +17,7 @@ export interface PdfFacts {
   readonly whyNot: Reason;
 }
 
-export interface PdfQuestion {
+export interface PdfFactsInput {
   readonly sender: string | null;
   readonly senderIsOurs: boolean;
   readonly zone: Zone;
@@ -28,13 +28,13 @@ export interface PdfQuestion {
   readonly at: Instant;
 }
 
-export function pdfFactsOf(question: PdfQuestion): PdfFacts {
-  const hasPassword = passwordInForce(question.pair, question.at) !== null;
-  return { hasPassword, whyNot: whyNot(question, hasPassword) };
+export function pdfFactsOf(input: PdfFactsInput): PdfFacts {
+  const hasPassword = currentPassword(input.pair, input.at) !== null;
+  return { hasPassword, whyNot: whyNot(input, hasPassword) };
 }
 
-function whyNot(question: PdfQuestion, hasPassword: boolean): Reason {
-  const { sender, senderIsOurs, zone, invitation, receivedAt } = question;
+function whyNot(input: PdfFactsInput, hasPassword: boolean): Reason {
+  const { sender, senderIsOurs, zone, invitation, receivedAt } = input;
   if (sender === null) return reason('cause.noSenderForPassword');
   // Inside is proven by the connection; a password is told to our own people only.
   if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');

@@ -111,7 +111,7 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
 };
 
 /** The password that a PDF of that time is made with; null when a new one is needed. */
-export function passwordInForce(pair: PdfPair, at: Instant): PdfPassword | null {
+export function currentPassword(pair: PdfPair, at: Instant): PdfPassword | null {
   const last = pair.passwords.at(-1);
   if (!last || last.until !== null) return null;
   return last.expiresAt !== null && at >= last.expiresAt ? null : last;
@@ -139,7 +139,7 @@ function decide(command: PdfPairCommand, pair: PdfPair): Decision<PdfPairEvent, 
         : accept({ type: 'PdfPasswordHandedOver', password: command.password, at });
     }
     case 'AskPdfNotice':
-      if (!passwordInForce(pair, at)) return refuse('no-password');
+      if (!currentPassword(pair, at)) return refuse('no-password');
       // A password for all senders has no sender to be told; one that the partner chose is not ours to tell.
       if (isAnySender(pair.sender) || pair.passwords.at(-1)?.origin === 'chosen')
         return refuse('another-pair');
@@ -167,7 +167,7 @@ function decideSet(
   if (pair.version > 0 && (pair.sender !== sender || pair.recipient !== recipient))
     return refuse('another-pair');
   if (expiresAt !== null && expiresAt <= at) return refuse('expired');
-  if (command.type === 'MakePdfPassword' && passwordInForce(pair, at)) return accept();
+  if (command.type === 'MakePdfPassword' && currentPassword(pair, at)) return accept();
   return accept({ type: PDF_PASSWORD_EVENT, sender, recipient, origin, secret, expiresAt, spoolId, at });
 }
 

@@ -6,11 +6,11 @@
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import {
-  lengthOf,
-  octetsMax,
+  generatedLength,
   PASSWORD_BITS_MAX,
   PASSWORD_BITS_MIN,
   PASSWORD_FORMS,
+  passwordBytesMax,
 } from './password-form.ts';
 
 export const PDF_POLICY_STREAM = 'pdf/policy';
@@ -120,7 +120,7 @@ function decide(command: PdfPolicyCommand, before: PdfPolicy): Decision<PdfPolic
   if (policy.delivery === 'messenger' && policy.messengerUrl === null)
     return refuse('messenger-needs-address');
   const { form, bits, encryption } = policy;
-  if (lengthOf(form, bits) > octetsMax(encryption)) return refuse('too-many-bits-for-aes-128');
+  if (generatedLength(form, bits) > passwordBytesMax(encryption)) return refuse('too-many-bits-for-aes-128');
   if (JSON.stringify(policy) === JSON.stringify(before)) return accept();
   return accept({ type: 'PdfPolicySet', policy, at: command.at });
 }

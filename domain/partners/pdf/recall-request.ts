@@ -16,7 +16,7 @@ const WORDS = new RegExp(
 );
 
 /** In any of the languages: the notice may be in another one than the answer. */
-export function asksToTakeBack(text: string, isHtml: boolean): boolean {
+export function isRecallRequest(text: string, isHtml: boolean): boolean {
   const shown = isHtml
     ? text
         .replace(/<(style|script|head|title)\b[\s\S]*?<\/\1\s*>/gi, ' ')

@@ -32,11 +32,11 @@ export function saslPrep(password: string): PreparedPassword {
   const text = password.replace(SPACES, ' ').replace(NOTHING, '').normalize('NFKC');
   if (text === '') return { refused: 'empty' };
   if (PROHIBITED.test(text)) return { refused: 'prohibited' };
-  return RIGHT.test(text) && !staysRight(text) ? { refused: 'mixed-direction' } : { text };
+  return RIGHT.test(text) && !isConsistentlyRightToLeft(text) ? { refused: 'mixed-direction' } : { text };
 }
 
 /** RFC 3454 §6: nothing left-to-right beside right-to-left, which stands first and last. */
-function staysRight(text: string): boolean {
+function isConsistentlyRightToLeft(text: string): boolean {
   const characters = [...text];
   return !LEFT.test(text) && RIGHT.test(characters[0]!) && RIGHT.test(characters.at(-1)!);
 }

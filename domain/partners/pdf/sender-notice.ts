@@ -5,9 +5,9 @@
  */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { inOwnWords, type NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
-import { dayInWords } from './date-format.ts';
+import { formatDay } from './date-format.ts';
 import { type PasswordProblem, spokenDigits } from './password-form.ts';
 
 /** `files`: the password for attachments that went by webmail, apart from the mail. */
@@ -41,13 +41,13 @@ export interface SenderNotice {
   /** Of the sender's mail domain. */
   readonly own?: NoticeText | undefined;
   /** By an answer to this notice. */
-  readonly canTakeBack?: boolean;
+  readonly canRecall?: boolean;
 }
 
 export function senderNotice(notice: SenderNotice): { fromName: string; subject: string; text: string } {
   const { language, writtenAt: date } = notice;
   const t = noticeTexts(language);
-  const subject = shortened(notice.subject);
+  const subject = truncate(notice.subject);
   const { ofPdfs, ofMailboxes } = disclosedPasswords(notice);
   const hasPasswords = ofPdfs.length + ofMailboxes.length > 0;
   const recipients = [
@@ -56,7 +56,7 @@ export function senderNotice(notice: SenderNotice): { fromName: string; subject:
     ...(ofPdfs.some(({ isRenewed }) => isRenewed) ? [t('sender.renewed')] : []),
     ...(ofMailboxes.some(({ isRenewed }) => isRenewed) ? [t('sender.renewedMailbox')] : []),
     ...(notice.stated ? [t(`sender.subjectPasswordRejected.${notice.stated}`)] : []),
-    ...(notice.canTakeBack ? [t('sender.recallHint')] : []),
+    ...(notice.canRecall ? [t('sender.recallHint')] : []),
   ].join('\n\n');
   const quotedSubject = subject === '' ? '' : t('quotedSubject', { subject });
   const greeting = t('sender.greeting', { quotedSubject, date });
@@ -70,11 +70,11 @@ export function senderNotice(notice: SenderNotice): { fromName: string; subject:
   const builtIn = {
     subject: subject === '' ? title : t('subjectLine', { title, subject }),
     // The closing asks the sender not to reply, which would contradict the hint on recalling.
-    text: [greeting, recipients, ...(notice.canTakeBack ? [] : [t('sender.closing')])].join('\n\n'),
+    text: [greeting, recipients, ...(notice.canRecall ? [] : [t('sender.closing')])].join('\n\n'),
   };
   return {
     fromName: t('sender.fromName'),
-    ...inOwnWords(notice.own, builtIn, { recipients, subject, date }),
+    ...applyCustomText(notice.own, builtIn, { recipients, subject, date }),
   };
 }
 
@@ -126,7 +126,7 @@ function outcomeText(language: Language, outcome: RecipientOutcome): string {
   if (outcome.kind === 'pdf' || outcome.kind === 'webmail')
     return `${t(`sender.${outcome.kind}`)} ${passwordText(language, outcome.password)}`;
   if (outcome.kind === 'registration')
-    return t('sender.registration', { until: dayInWords(outcome.until, language) });
+    return t('sender.registration', { until: formatDay(outcome.until, language) });
   const text = t(`sender.outcomes.${outcome.kind}`);
   return 'isSigned' in outcome && outcome.isSigned ? `${text} ${t('sender.signed')}` : text;
 }
@@ -142,7 +142,7 @@ function passwordText(language: Language, password: NoticePassword): string {
 /** Longer ones are found by their beginning. */
 const SUBJECT_CHARS_MAX = 100;
 
-const shortened = (subject: string): string =>
+const truncate = (subject: string): string =>
   subject.length <= SUBJECT_CHARS_MAX
     ? subject
     : `${subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed().trimEnd()}…`;

@@ -37,7 +37,7 @@ export interface PdfTemplate {
 export interface TemplateOverride {
   readonly mailDomain: string | null;
   readonly language: PdfLanguage | null;
-  readonly look: Partial<Omit<PdfTemplate, 'texts'>>;
+  readonly branding: Partial<Omit<PdfTemplate, 'texts'>>;
   readonly texts: Partial<PdfTexts>;
 }
 
@@ -64,8 +64,8 @@ export function templateFor(
     .filter((o) => o.language === null || o.language === language)
     .sort((a, b) => weight(a) - weight(b));
   let template = standard;
-  for (const { look, texts } of fitting) {
-    template = { ...template, ...look, texts: { ...template.texts, ...texts } };
+  for (const { branding, texts } of fitting) {
+    template = { ...template, ...branding, texts: { ...template.texts, ...texts } };
   }
   return template;
 }

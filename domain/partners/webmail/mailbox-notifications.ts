@@ -7,9 +7,9 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
-export const mailboxNewsStream = (address: string): string => `webmail-news/${addressKey(address)}`;
+export const mailboxNotificationsStream = (address: string): string => `webmail-news/${addressKey(address)}`;
 
-interface Telling {
+interface Notification {
   readonly what: 'letters' | 'ending';
   /** The letter that it is about, or the first of them. */
   readonly item: string;
@@ -18,17 +18,24 @@ interface Telling {
   readonly at: Instant;
 }
 
-export type NewsCommand = { readonly type: 'TellPartner'; readonly everyMs: number } & Telling;
-export type NewsEvent = { readonly type: 'WebmailPartnerTold' } & Telling;
-export type MailboxNews = Readonly<Partial<Record<Telling['what'], Omit<Telling, 'what'>>>>;
+export type NotificationCommand = { readonly type: 'TellPartner'; readonly everyMs: number } & Notification;
+export type NotificationEvent = { readonly type: 'WebmailPartnerTold' } & Notification;
+export type MailboxNotifications = Readonly<
+  Partial<Record<Notification['what'], Omit<Notification, 'what'>>>
+>;
 
-export const mailboxNewsDecider: Decider<NewsCommand, NewsEvent, MailboxNews, never> = {
+export const mailboxNotificationsDecider: Decider<
+  NotificationCommand,
+  NotificationEvent,
+  MailboxNotifications,
+  never
+> = {
   zero: {},
-  decide({ what, item, node, everyMs, at }, news) {
-    const last = news[what];
+  decide({ what, item, node, everyMs, at }, notifications) {
+    const last = notifications[what];
     if (last && (last.item === item || at < last.at + everyMs)) return accept();
     return accept({ type: 'WebmailPartnerTold', what, item, node, at });
   },
-  evolve: (news, { what, item, node, at }) => ({ ...news, [what]: { item, node, at } }),
+  evolve: (notifications, { what, item, node, at }) => ({ ...notifications, [what]: { item, node, at } }),
   schemas: { WebmailPartnerTold: 1 },
 };

@@ -2,7 +2,7 @@
  * What stands in front of a mail in a mailbox, sealed with it: enough for the list, so that nobody has to read the whole mail. A
  * storage format: a field is only ever added.
  */
-export interface LetterHeader {
+export interface MessageHeader {
   readonly v: 1;
   readonly from: string;
   readonly to: string;

@@ -6,13 +6,13 @@
  */
 import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
 
-export const letterStream = (item: string): string => `webmail-letter/${item}`;
+export const messageStatusStream = (item: string): string => `webmail-letter/${item}`;
 
 /** `unread`: nobody sees it any more; `gone`: it had ended unread, or its reader has deleted it. */
-export type FoundLetter = 'unread' | 'read' | 'gone';
+export type RecallFinding = 'unread' | 'read' | 'gone';
 
 /** `ended`: its time was over, or its reader closed the mailbox, and it was never read. */
-export type ToldOfLetter = 'read' | 'ended';
+export type SenderNotification = 'read' | 'ended';
 
 interface RecallFacts {
   readonly recipient: string;
@@ -23,60 +23,63 @@ interface RecallFacts {
   readonly by: 'operator' | 'sender';
 }
 
-export type LetterCommand =
+export type MessageStatusCommand =
   | ({ readonly type: 'TakeLetterBack'; readonly at: Instant } & RecallFacts)
   | {
       readonly type: 'AnswerForLetter';
       readonly server: string;
-      readonly found: FoundLetter;
+      readonly found: RecallFinding;
       readonly node: string;
       readonly at: Instant;
     }
   | {
       readonly type: 'TellOfLetter';
-      readonly what: ToldOfLetter;
+      readonly what: SenderNotification;
       readonly node: string;
       readonly at: Instant;
     };
 
-export type LetterEvent =
+export type MessageStatusEvent =
   | ({ readonly type: 'WebmailLetterRecalled'; readonly at: Instant } & RecallFacts)
   | {
       readonly type: 'WebmailRecallAnswered';
       readonly server: string;
-      readonly found: FoundLetter;
+      readonly found: RecallFinding;
       readonly node: string;
       readonly at: Instant;
     }
   | {
       readonly type: 'WebmailSenderTold';
-      readonly what: ToldOfLetter;
+      readonly what: SenderNotification;
       readonly node: string;
       readonly at: Instant;
     };
 
 export interface Recall extends RecallFacts {
-  readonly found: Readonly<Record<string, FoundLetter>>;
+  readonly found: Readonly<Record<string, RecallFinding>>;
   /** Null: a server has not answered yet. */
-  readonly end: FoundLetter | null;
+  readonly end: RecallFinding | null;
   /** The gateway that tells the sender. */
   readonly node: string;
 }
 
-export interface LetterFate {
+export interface MessageStatus {
   readonly recall: Recall | null;
   /** Which gateway tells it. */
-  readonly told: Readonly<Partial<Record<ToldOfLetter, string>>>;
+  readonly notifiedBy: Readonly<Partial<Record<SenderNotification, string>>>;
 }
 
-export const letterDecider: Decider<LetterCommand, LetterEvent, LetterFate, never> = {
-  zero: { recall: null, told: {} },
+export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEvent, MessageStatus, never> = {
+  zero: { recall: null, notifiedBy: {} },
   decide,
   evolve,
   schemas: { WebmailLetterRecalled: 1, WebmailRecallAnswered: 1, WebmailSenderTold: 1 },
 };
 
-function decide(command: LetterCommand, { recall, told }: LetterFate): Decision<LetterEvent, never> {
+function decide(
+  command: MessageStatusCommand,
+  { recall, notifiedBy }: MessageStatus,
+): Decision<MessageStatusEvent, never> {
   const { at } = command;
   switch (command.type) {
     case 'TakeLetterBack': {
@@ -91,12 +94,14 @@ function decide(command: LetterCommand, { recall, told }: LetterFate): Decision<
     }
     case 'TellOfLetter': {
       const { what, node } = command;
-      return told[what] === undefined ? accept({ type: 'WebmailSenderTold', what, node, at }) : accept();
+      return notifiedBy[what] === undefined
+        ? accept({ type: 'WebmailSenderTold', what, node, at })
+        : accept();
     }
   }
 }
 
-function evolve(before: LetterFate, event: LetterEvent): LetterFate {
+function evolve(before: MessageStatus, event: MessageStatusEvent): MessageStatus {
   switch (event.type) {
     case 'WebmailLetterRecalled': {
       const { recipient, sender, servers, by } = event;
@@ -112,12 +117,15 @@ function evolve(before: LetterFate, event: LetterEvent): LetterFate {
       };
     }
     case 'WebmailSenderTold':
-      return { ...before, told: { ...before.told, [event.what]: event.node } };
+      return { ...before, notifiedBy: { ...before.notifiedBy, [event.what]: event.node } };
   }
 }
 
 /** Read on one server is read. */
-function endOf(servers: readonly string[], found: Readonly<Record<string, FoundLetter>>): FoundLetter | null {
+function endOf(
+  servers: readonly string[],
+  found: Readonly<Record<string, RecallFinding>>,
+): RecallFinding | null {
   const all = servers.map((server) => found[server]);
   if (all.includes('read')) return 'read';
   if (all.some((one) => one === undefined)) return null;

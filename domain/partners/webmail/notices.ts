@@ -3,19 +3,19 @@
  */
 import type { Language } from '#domain/kernel/language.ts';
 import { isolated } from '#domain/kernel/text/bidi.ts';
-import { dayInWords, inWords, sizeInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatDateTime, formatDay, formatSize } from '#domain/partners/pdf/date-format.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
-export interface AccountMail {
+export interface WebmailNotice {
   readonly subject: string;
   readonly text: string;
 }
 
 /** `own`: the recipient already knows it. `separately`: it comes from a messenger or an operator. Otherwise, who passes it on. */
-export type KnownPassword = 'own' | 'separately' | { readonly toldBy: string };
+export type KnownPassword = 'own' | 'separately' | { readonly sharedBy: string };
 
 /** Asks the recipient to choose a password. Until then, `link` opens the mailbox. */
-export function invitationMail(
+export function invitationNotice(
   language: Language,
   facts: {
     readonly sender: string;
@@ -24,53 +24,53 @@ export function invitationMail(
     readonly untilMs: number;
     readonly isReminder: boolean;
   },
-): AccountMail {
+): WebmailNotice {
   const t = noticeTexts(language);
   const { sender, link, address, untilMs, isReminder } = facts;
   return {
     subject: t(isReminder ? 'webmailAccount.reminderSubject' : 'webmailAccount.invitationSubject', {
       sender,
     }),
-    text: t('webmailAccount.invitation', { sender, link, address, until: dayInWords(untilMs, language) }),
+    text: t('webmailAccount.invitation', { sender, link, address, until: formatDay(untilMs, language) }),
   };
 }
 
 /** `sender` is a contact whom the recipient knows. */
-export function newPasswordMail(
+export function newPasswordNotice(
   language: Language,
   facts: {
     readonly sender: string;
     readonly url: string;
     readonly password: Exclude<KnownPassword, 'own'>;
     /** Two-factor authentication was removed as well. */
-    readonly withoutSecond: boolean;
+    readonly isTwoFactorRemoved: boolean;
   },
-): AccountMail {
+): WebmailNotice {
   const t = noticeTexts(language);
-  const { sender, url, password, withoutSecond } = facts;
+  const { sender, url, password, isTwoFactorRemoved } = facts;
   const paragraphs = [
     t('webmailAccount.newPassword', { url }),
     password === 'separately'
       ? t('webmailAccount.passwordSeparately')
-      : t('webmailAccount.passwordFromSender', { sender: password.toldBy }),
-    ...(withoutSecond ? [t('webmailAccount.twoFactorRemoved')] : []),
+      : t('webmailAccount.passwordFromSender', { sender: password.sharedBy }),
+    ...(isTwoFactorRemoved ? [t('webmailAccount.twoFactorRemoved')] : []),
     t('webmailAccount.unexpected', { sender }),
   ];
   return { subject: t('webmailAccount.newPasswordSubject'), text: paragraphs.join('\n\n') };
 }
 
 /** `sender` is a contact whom the recipient knows. */
-export function secondRemovedMail(
+export function twoFactorRemovedNotice(
   language: Language,
   { sender, url }: { readonly sender: string; readonly url: string },
-): AccountMail {
+): WebmailNotice {
   const t = noticeTexts(language);
   const paragraphs = [t('webmailAccount.twoFactorRemoved'), url, t('webmailAccount.unexpected', { sender })];
   return { subject: t('webmailAccount.twoFactorRemovedSubject'), text: paragraphs.join('\n\n') };
 }
 
 /** Announces a new message in the mailbox. */
-export function announcement(
+export function newMessageNotice(
   language: Language,
   facts: {
     readonly sender: string;
@@ -78,7 +78,7 @@ export function announcement(
     readonly address: string;
     readonly password: KnownPassword;
   },
-): AccountMail {
+): WebmailNotice {
   const t = noticeTexts(language);
   const { sender, link, address, password } = facts;
   const subject = t('newMessage.subject', { sender });
@@ -88,7 +88,7 @@ export function announcement(
   const source =
     password === 'separately'
       ? t('newMessage.passwordSeparately')
-      : t('newMessage.passwordFromSender', { sender: password.toldBy });
+      : t('newMessage.passwordFromSender', { sender: password.sharedBy });
   const credentials = `${t('newMessage.userName', { address })} ${source}`;
   return { subject, text: `${intro}\n\n${credentials}\n\n${t('newMessage.unknownSender')} ${warning}` };
 }
@@ -97,13 +97,13 @@ export function announcement(
 export function mailboxReminder(
   language: Language,
   facts: { readonly sender: string; readonly link: string; readonly endsAtMs: number | null },
-): AccountMail {
+): WebmailNotice {
   const t = noticeTexts(language);
   const { sender, link, endsAtMs } = facts;
   const text =
     endsAtMs === null
       ? t('reminder.waiting', { sender })
-      : t('reminder.expiring', { sender, day: dayInWords(endsAtMs, language) });
+      : t('reminder.expiring', { sender, day: formatDay(endsAtMs, language) });
   return {
     subject: t(endsAtMs === null ? 'reminder.waitingSubject' : 'reminder.expiringSubject'),
     text: `${text}\n\n${link}\n\n${t('reminder.signIn')}`,
@@ -114,7 +114,7 @@ export function mailboxReminder(
 export function ownKeyNotice(
   language: Language,
   { address, contact }: { readonly address: string; readonly contact: string },
-): AccountMail {
+): WebmailNotice {
   const t = noticeTexts(language);
   return { subject: t('keyUploaded.subject'), text: t('keyUploaded.text', { address, contact }) };
 }
@@ -133,7 +133,7 @@ interface LinkedFiles {
 const LISTED_FILES_MAX = 10;
 
 /** The text that replaces attachments that are delivered through webmail. The link is on a line of its own. */
-export function linkedFilesWord(
+export function linkedFilesText(
   language: Language,
   { files, link, untilMs, address, sender }: LinkedFiles,
 ): string {
@@ -142,11 +142,11 @@ export function linkedFilesWord(
     .slice(0, LISTED_FILES_MAX)
     .map(
       ({ name, sizeBytes }) =>
-        `• ${isolated(name || t('linkedFiles.unnamed'))} (${sizeInWords(sizeBytes, language)})`,
+        `• ${isolated(name || t('linkedFiles.unnamed'))} (${formatSize(sizeBytes, language)})`,
     );
   const count = files.length - listed.length;
   return [
-    t('linkedFiles.intro', { until: dayInWords(untilMs, language) }),
+    t('linkedFiles.intro', { until: formatDay(untilMs, language) }),
     link,
     ...listed,
     ...(count > 0 ? [`• ${t('linkedFiles.more', { count })}`] : []),
@@ -155,10 +155,10 @@ export function linkedFilesWord(
 }
 
 /** `ended`: deleted without having been read. The last three are the results of a recall. */
-export type LetterNews = 'read' | 'ended' | 'taken-back' | 'was-read' | 'was-gone';
+export type ReceiptKind = 'read' | 'ended' | 'taken-back' | 'was-read' | 'was-gone';
 
 interface Receipt {
-  readonly news: LetterNews;
+  readonly news: ReceiptKind;
   /** Empty if a rule hides it. */
   readonly subject: string;
   readonly recipient: string;
@@ -167,17 +167,17 @@ interface Receipt {
 }
 
 /** Reports to the sender what happened to a message. */
-export function letterNotice(
+export function receiptNotice(
   language: Language,
-  { news, subject, recipient, writtenAtMs, atMs }: Receipt,
-): AccountMail & { readonly fromName: string } {
+  { news: notifications, subject, recipient, writtenAtMs, atMs }: Receipt,
+): WebmailNotice & { readonly fromName: string } {
   const t = noticeTexts(language);
-  const title = t(`receipt.subjects.${news}`);
-  const text = t(`receipt.texts.${news}`, {
+  const title = t(`receipt.subjects.${notifications}`);
+  const text = t(`receipt.texts.${notifications}`, {
     quotedSubject: subject === '' ? '' : t('quotedSubject', { subject }),
     recipient,
-    sentOn: dayInWords(writtenAtMs, language),
-    time: inWords(atMs, language),
+    sentOn: formatDay(writtenAtMs, language),
+    time: formatDateTime(atMs, language),
   });
   return {
     fromName: t('receipt.fromName'),

@@ -10,7 +10,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 
 const HEAD_BYTES_MAX = 256 * 1024;
 
-export interface WrittenHeader {
+export interface SubmissionHeader {
   readonly v: 1;
   /** People of the organisation; for a key those whom the partner knows there, who are named when she is told about it. */
   readonly recipients: readonly string[];
@@ -19,8 +19,8 @@ export interface WrittenHeader {
 }
 
 /** Whether its readers see this address as its author: whoever has taken over the webmail server could write another one. */
-export function isWrittenBy(octets: Octets, address: string): boolean {
-  const head = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEAD_BYTES_MAX)));
+export function isWrittenBy(bytes: Octets, address: string): boolean {
+  const head = Buffer.from(bytes.slice(0, Math.min(bytes.sizeBytes, HEAD_BYTES_MAX)));
   const end = head.indexOf('\r\n\r\n');
   const header = end < 0 ? null : parseHeader(head.subarray(0, end + 4), 0);
   const from = header && parseFrom(header.fields);
@@ -31,20 +31,21 @@ export function isWrittenBy(octets: Octets, address: string): boolean {
 export const KEY_FILE_BYTES_MAX = 512 * 1024;
 
 /** `a`: a mail; `k`: the partner's own certificates or OpenPGP key, as a file without anything private. */
-export type WrittenKind = 'a' | 'k';
+export type SubmissionKind = 'a' | 'k';
 
-export interface WrittenName {
-  readonly kind: WrittenKind;
+export interface SubmissionName {
+  readonly kind: SubmissionKind;
   readonly id: string;
   readonly mailbox: string;
 }
 
 const NAME = /^([ak])\.([0-9A-HJKMNP-TV-Z]{26})\.([0-9a-f]{32})$/;
 
-export const writtenName = ({ kind, id, mailbox }: WrittenName): string => `${kind}.${id}.${mailbox}`;
+export const formatSubmissionName = ({ kind, id, mailbox }: SubmissionName): string =>
+  `${kind}.${id}.${mailbox}`;
 
 /** Null: it is something else. */
-export function readWrittenName(name: string): WrittenName | null {
+export function parseSubmissionName(name: string): SubmissionName | null {
   const [, kind, id, mailbox] = NAME.exec(name) ?? [];
-  return id === undefined || mailbox === undefined ? null : { kind: kind as WrittenKind, id, mailbox };
+  return id === undefined || mailbox === undefined ? null : { kind: kind as SubmissionKind, id, mailbox };
 }

@@ -175,8 +175,8 @@ function decide(
       if (account.status === 'open') return accept();
       const { address, name, publicKey, key, password, lock, spoolId, sender, invitedUntil } = command;
       if (!/^[^\s@]+@[^\s@]+$|^".*"@[^\s@]+$/.test(address)) return refuse('malformed-address');
-      const made = { password, lock, spoolId, sender, invitedUntil };
-      return accept({ type: ACCOUNT_OPENED, address, name, publicKey, key, ...made, at });
+      const created = { password, lock, spoolId, sender, invitedUntil };
+      return accept({ type: ACCOUNT_OPENED, address, name, publicKey, key, ...created, at });
     }
     case 'ReopenWebmailAccount':
       if (account.status === 'open') return refuse('already-open');
@@ -271,7 +271,13 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
       const sender = event.sender === '' ? account.sender : event.sender;
       const password = { lock, spoolId, sender, password: version, passwordAt: at, invitedUntil: null };
       // An operator has told it.
-      return { ...account, ...FRESH, ...password, handedOver: event.by === 'operator', untold: version };
+      return {
+        ...account,
+        ...FRESH,
+        ...password,
+        handedOver: event.by === 'operator',
+        untold: version,
+      };
     }
     case 'WebmailPasswordChosen':
       return { ...account, chosenAt: event.at, invitedUntil: null };
@@ -285,12 +291,18 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
       return { ...account, secondRemoved: version, untold: version };
     case 'WebmailAccountClosed': {
       const { by, at } = event;
-      return { ...account, status: 'closed', closed: { by, at }, invitedUntil: null, untold: version };
+      return {
+        ...account,
+        status: 'closed',
+        closed: { by, at },
+        invitedUntil: null,
+        untold: version,
+      };
     }
     case 'WebmailAccountErased': {
       const { address, name } = account; // Its servers have to be told.
-      const told = { publicKey: event.publicKey, secondRemoved: version, untold: version };
-      return { ...webmailAccountDecider.zero, ...told, status: 'closed', address, name, version };
+      const pending = { publicKey: event.publicKey, secondRemoved: version, untold: version };
+      return { ...webmailAccountDecider.zero, ...pending, status: 'closed', address, name, version };
     }
     case 'WebmailChangeTold':
       return event.change === account.untold ? { ...account, untold: null, told: event.change } : account;

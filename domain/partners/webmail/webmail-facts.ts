@@ -12,7 +12,7 @@ export interface WebmailFacts {
   readonly whyNot: Reason;
 }
 
-export function webmailFactsOf(question: {
+export function webmailFactsOf(input: {
   readonly sender: string | null;
   readonly senderIsOurs: boolean;
   readonly zone: Zone;
@@ -22,7 +22,7 @@ export function webmailFactsOf(question: {
   /** When the mail came. */
   readonly receivedAt: Instant;
 }): WebmailFacts {
-  return { hasAccount: question.account.status === 'open', whyNot: whyNot(question) };
+  return { hasAccount: input.account.status === 'open', whyNot: whyNot(input) };
 }
 
 function whyNot({

@@ -1,7 +1,7 @@
 /** `sealgate webmail token`, on the machine of a webmail server: what the gateways need to know it, also while it runs. */
 import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { besideTryOut } from '#node/partners/webmail/demo-settings.ts';
+import { withDemoWebmail } from '#node/partners/webmail/demo-settings.ts';
 import { newToken } from '#node/partners/webmail/link/pairing.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { type Command, UsageError } from './command.ts';
@@ -12,7 +12,7 @@ export const webmailToken: Command = {
   does: 'on the machine of a webmail server: a new token for `webmail add`, good for a day; --new-owner for another gateway or cluster than before',
   switches: ['new-owner'],
   async run({ settings, layout, options, print }) {
-    const { webmail, hostname } = besideTryOut(settings);
+    const { webmail, hostname } = withDemoWebmail(settings);
     const certificate = asOwnerOf(layout.webmail, () =>
       readTextIfExists(join(layout.webmail, 'link-certificate.pem')),
     );

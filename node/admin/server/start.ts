@@ -24,7 +24,7 @@ import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { heldLooksClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { publicKeys } from '#node/partners/key-server/backend/public-keys.ts';
 import { publishedAuthorities } from '#node/partners/key-server/backend/published-authorities.ts';
-import { serveAnswers } from '#node/partners/key-server/backend/server.ts';
+import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
 import { type Publications, publicationAt } from '#node/partners/key-server/serve-publications.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { validateClient } from '#node/pki/revocation/client.ts';
@@ -103,7 +103,7 @@ export const start: StartProcess = async (context) => {
   const authorities = publishedAuthorities(models, nowMs);
   const publications: Publications = (path) => publicationAt(authorities().authorities, path);
   const lists = await startPublicServer(context, publications);
-  const published = settings.publish ? await serveAnswers(layout, publicKeys(models, nowMs), log) : null;
+  const published = settings.publish ? await servePublicKeys(layout, publicKeys(models, nowMs), log) : null;
   const server = await startWebServer(context, {
     signIn: sources,
     services,

@@ -11,7 +11,7 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isolated } from '#domain/kernel/text/bidi.ts';
 import { distinctNames, safeName } from '#domain/partners/pdf/attachment-name.ts';
-import { sizeInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatSize } from '#domain/partners/pdf/date-format.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { MailBody } from './mail-body.ts';
@@ -159,6 +159,6 @@ export const textFiles = (
 export function namesOf(files: readonly AttachedFile[], { language }: PdfRequest): string {
   const shown = files
     .slice(0, NAMES_SHOWN_MAX)
-    .map((file) => `${isolated(file.name)} (${sizeInWords(file.sizeBytes, language)})`);
+    .map((file) => `${isolated(file.name)} (${formatSize(file.sizeBytes, language)})`);
   return shown.join('\n') + (files.length > NAMES_SHOWN_MAX ? `\n… (${files.length})` : '');
 }

@@ -1,5 +1,5 @@
 /** The heading of a mail that another one forwards. */
-import { dateInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatDateField } from '#domain/partners/pdf/date-format.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
@@ -14,6 +14,6 @@ export function forwardedRows(
     [labels.from, heading.from],
     [labels.to, heading.to],
     [labels.cc, heading.cc],
-    [labels.date, heading.date === '' ? '' : dateInWords(heading.date, language)],
+    [labels.date, heading.date === '' ? '' : formatDateField(heading.date, language)],
   ];
 }

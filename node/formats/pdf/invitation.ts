@@ -4,7 +4,7 @@
  * The clock is the one it was written by. The file itself stays attached, for the calendar.
  */
 import ICAL from 'ical.js';
-import { rangeInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatDateRange } from '#domain/partners/pdf/date-format.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 
@@ -49,7 +49,12 @@ function timesOf(component: ICAL.Component, language: PdfLanguage): string {
   const { startDate, endDate } = event;
   if (!startDate) return '';
   const zone = startDate.isDate ? '' : zoneOf(startDate, component);
-  const words = rangeInWords(wallMs(startDate), endDate ? wallMs(endDate) : null, startDate.isDate, language);
+  const words = formatDateRange(
+    wallMs(startDate),
+    endDate ? wallMs(endDate) : null,
+    startDate.isDate,
+    language,
+  );
   return zone === '' ? words : `${words} (${zone})`;
 }
 

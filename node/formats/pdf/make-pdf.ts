@@ -5,7 +5,7 @@
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { withoutSteering } from '#domain/kernel/text/bidi.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { dateInWords, dayInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatDateField, formatDay } from '#domain/partners/pdf/date-format.ts';
 import { type MailContent, mailContent } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { TextValues } from '#domain/partners/pdf/template.ts';
@@ -105,8 +105,8 @@ function lookOf({ template, language, recipient, reply }: PdfRequest, { heading 
     sender: heading.from,
     recipient,
     subject: heading.subject || labels.noSubject,
-    date: heading.date === '' ? '' : dateInWords(heading.date, language),
-    until: reply === null ? '' : dayInWords(reply.untilMs - DAY_MS, language),
+    date: heading.date === '' ? '' : formatDateField(heading.date, language),
+    until: reply === null ? '' : formatDay(reply.untilMs - DAY_MS, language),
   };
   return { template, format, labels, values, context: layoutContext(shelf, roomHeight(format)) };
 }

@@ -23,7 +23,7 @@ import { pendingPasswordsJob } from '#node/mail/protect/pdf/pending-passwords.ts
 import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { LineEnd } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
-import { startDesk } from '#node/mail/protect/portal-backend/start-backend.ts';
+import { startPortalBackend } from '#node/mail/protect/portal-backend/start-backend.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
 import { tlsReportsJob } from '#node/mail/protect/tls-reports/send-reports.ts';
@@ -104,7 +104,7 @@ export const start: StartProcess = async (context) => {
   const isPaused = (): boolean => runLevel() === 'stopped';
   const commands = spoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
   const quarantineServer = await serveLooks(layout, (job) => pool.run(job, 'alone'), commands, log);
-  const portal = settings.portal ? await startDesk(context, deps) : null;
+  const portal = settings.portal ? await startPortalBackend(context, deps) : null;
   const webmail = await startWebmail(context, { ...deps, journal });
   shutdown.add(
     await serveHeartbeat(layout.protectPulseSocket, (error) => log.error({ error: error.message }, 'fault')),

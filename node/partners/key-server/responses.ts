@@ -1,12 +1,12 @@
 /** What the routes share: the answers that are no key. */
 import type { FastifyReply } from 'fastify';
-import type { Found } from './lookup/rate-limit.ts';
+import type { LookupResult } from './lookup/rate-limit.ts';
 
 /** A revocation or a new key is seen by everybody within an hour. */
 export const KEY_AGE_MAX_S = 3600;
 
 /** The same words for whatever is not there. */
-export function sendNothing(reply: FastifyReply): FastifyReply {
+export function sendNotFound(reply: FastifyReply): FastifyReply {
   return sendText(reply, 404, 'There is no such thing here.\n');
 }
 
@@ -14,13 +14,13 @@ export function sendText(reply: FastifyReply, status: number, text: string): Fas
   return reply.code(status).type('text/plain; charset=utf-8').send(text);
 }
 
-export function sendMissing(
+export function sendLookupFailure(
   reply: FastifyReply,
-  found: Exclude<Found<unknown>, { kind: 'found' }>,
+  found: Exclude<LookupResult<unknown>, { kind: 'found' }>,
 ): FastifyReply {
   switch (found.kind) {
     case 'nothing':
-      return sendNothing(reply);
+      return sendNotFound(reply);
     case 'too-many':
       reply.header('retry-after', Math.ceil(found.waitMs / 1000));
       return sendText(reply, 429, 'Too many questions from your address. Please ask again later.\n');
@@ -31,7 +31,7 @@ export function sendMissing(
 }
 
 /** For web mailers too, whose pages come from elsewhere. */
-export function allowPages(reply: FastifyReply): FastifyReply {
+export function allowCrossOrigin(reply: FastifyReply): FastifyReply {
   return reply.headers({
     'access-control-allow-origin': '*',
     'cross-origin-resource-policy': 'cross-origin',

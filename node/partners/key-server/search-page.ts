@@ -8,10 +8,10 @@ import en from '#locales/en/key-server.json' with { type: 'json' };
 import fr from '#locales/fr/key-server.json' with { type: 'json' };
 import nl from '#locales/nl/key-server.json' with { type: 'json' };
 import type { PublishedAuthority, PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
-import type { Found } from '#node/partners/key-server/lookup/rate-limit.ts';
+import type { LookupResult } from '#node/partners/key-server/lookup/rate-limit.ts';
 import { alertBox, type Frame, page } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { waitText, withPageTexts } from '#node/partners/page-kit/texts.ts';
+import { formatWait, withPageTexts } from '#node/partners/page-kit/texts.ts';
 
 const keyServerTexts = withPageTexts({ en, de, nl, fr });
 
@@ -19,7 +19,7 @@ export interface SearchState {
   /** As it was typed; empty = nothing was searched for yet. */
   readonly typed: string;
   /** Null: no search, or what was typed is no address. */
-  readonly found: Found<PublishedPerson> | null;
+  readonly found: LookupResult<PublishedPerson> | null;
   readonly authorities: readonly PublishedAuthority[];
 }
 
@@ -29,7 +29,7 @@ export function searchPage(frame: Frame, { typed, found, authorities }: SearchSt
   return page(
     frame,
     t('title'),
-    html`${typed === '' ? null : troubleOf(frame.language, typed, found)}
+    html`${typed === '' ? null : problemAlert(frame.language, typed, found)}
 <p>${t('lead')}</p>
 <form method="get" action="./pages/" class="stack">
 <input type="hidden" name="language" value="${frame.language}">
@@ -43,7 +43,7 @@ ${languageLinks(frame.language, typed)}`,
   );
 }
 
-function troubleOf(language: Language, typed: string, found: SearchState['found']): Html | null {
+function problemAlert(language: Language, typed: string, found: SearchState['found']): Html | null {
   const t = keyServerTexts(language);
   if (found === null) return alertBox(t('notAnAddress'));
   switch (found.kind) {
@@ -54,7 +54,7 @@ function troubleOf(language: Language, typed: string, found: SearchState['found'
     case 'unavailable':
       return alertBox(t('unavailable'));
     case 'too-many':
-      return alertBox(t('tooMany', { time: waitText(language, found.waitMs) }));
+      return alertBox(t('tooMany', { time: formatWait(language, found.waitMs) }));
   }
 }
 

@@ -6,18 +6,18 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
 import type { PublishedKey, PublishedPerson } from './lookup/port.ts';
-import type { Found, KeySource } from './lookup/rate-limit.ts';
-import { allowPages, KEY_AGE_MAX_S, sendMissing, sendNothing, sendText } from './responses.ts';
+import type { KeySource, LookupResult } from './lookup/rate-limit.ts';
+import { allowCrossOrigin, KEY_AGE_MAX_S, sendLookupFailure, sendNotFound, sendText } from './responses.ts';
 
 const ID = /^0x([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
 const SEARCH_CHARS_MAX = 1000; // An address with a name before it.
 
-interface Questions {
+interface HkpRoute {
   readonly Querystring: { readonly op?: unknown; readonly search?: unknown };
 }
 
 export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): void {
-  async function keyOf(client: string, search: string): Promise<Found<PublishedKey>> {
+  async function keyOf(client: string, search: string): Promise<LookupResult<PublishedKey>> {
     const [, id] = ID.exec(search) ?? [];
     if (id !== undefined) return lookUp(client, () => keys.ofKey({ id: id.toLowerCase() }));
     const address = addressOfUserId(search);
@@ -26,15 +26,15 @@ export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): voi
     return lookUp(client, person, ({ openPgp }) => openPgp);
   }
 
-  app.get('/pks/lookup', async (request: FastifyRequest<Questions>, reply: FastifyReply) => {
+  app.get('/pks/lookup', async (request: FastifyRequest<HkpRoute>, reply: FastifyReply) => {
     const { op, search } = request.query;
-    allowPages(reply);
+    allowCrossOrigin(reply);
     // §3.1.2: what a server does not know it answers with 501.
     if (op !== 'get' && op !== 'index' && op !== 'vindex')
       return sendText(reply, 501, 'This server knows get, index and vindex.\n');
-    if (typeof search !== 'string' || search.length > SEARCH_CHARS_MAX) return sendNothing(reply);
+    if (typeof search !== 'string' || search.length > SEARCH_CHARS_MAX) return sendNotFound(reply);
     const found = await keyOf(request.ip, search.trim());
-    if (found.kind !== 'found') return sendMissing(reply, found);
+    if (found.kind !== 'found') return sendLookupFailure(reply, found);
     reply.header('cache-control', `public, max-age=${KEY_AGE_MAX_S}`);
     if (op !== 'get') return sendText(reply, 200, indexOf(found.value));
     const armour = writeArmour('PUBLIC KEY BLOCK', found.value.publicKey, true);

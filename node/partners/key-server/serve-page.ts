@@ -5,16 +5,16 @@ import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isLanguage } from '#domain/kernel/language.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
-import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
+import { DEFAULT_BRANDING, type Frame } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
 import { serveAssets } from '../page-kit/app.ts';
 import { sendPage } from '../page-kit/http.ts';
 import type { PublishedAuthority, PublishedPerson } from './lookup/port.ts';
 import type { KeySource } from './lookup/rate-limit.ts';
-import { sendMissing, sendNothing } from './responses.ts';
+import { sendLookupFailure, sendNotFound } from './responses.ts';
 import { searchPage } from './search-page.ts';
 
-const TYPED_CHARS_MAX = 320;
+const ADDRESS_CHARS_MAX = 320;
 
 interface Search {
   readonly Querystring: { readonly address?: unknown; readonly language?: unknown };
@@ -60,12 +60,20 @@ export function servePage(
     const { language: chosen } = request.query;
     const language = isLanguage(chosen) ? chosen : browserLanguage(request);
     const host = request.hostname.replace(/:\d+$/, '').slice(0, 253);
-    const look = await lookUp(request.ip, async () => (await keys.look({ host, language })) ?? PLAIN_LOOK);
-    return { language, look: look.kind === 'found' ? look.value : PLAIN_LOOK, root: './', here: null };
+    const branding = await lookUp(
+      request.ip,
+      async () => (await keys.branding({ host, language })) ?? DEFAULT_BRANDING,
+    );
+    return {
+      language,
+      branding: branding.kind === 'found' ? branding.value : DEFAULT_BRANDING,
+      root: './',
+      here: null,
+    };
   }
 
   app.get('/', async (request: FastifyRequest<Search>, reply: FastifyReply) => {
-    const typed = typedIn(request);
+    const typed = searchedAddress(request);
     const parsed = parseMailbox(typed);
     const address = parsed.ok ? parsed.address.text : null;
     const [frame, known] = await Promise.all([frameOf(request), authorities().catch(() => [])]);
@@ -77,10 +85,10 @@ export function servePage(
 
   for (const [name, { type, ending, of }] of Object.entries(DOWNLOADS))
     app.get(`/${name}`, async (request: FastifyRequest<Search>, reply: FastifyReply) => {
-      const address = typedIn(request);
-      if (!parseMailbox(address).ok) return sendNothing(reply);
+      const address = searchedAddress(request);
+      if (!parseMailbox(address).ok) return sendNotFound(reply);
       const found = await lookUp(request.ip, () => keys.ofAddress({ address }), of);
-      if (found.kind !== 'found') return sendMissing(reply, found);
+      if (found.kind !== 'found') return sendLookupFailure(reply, found);
       const file = `${address.replace(/[^A-Za-z0-9@._-]/g, '_')}.${ending}`;
       return reply
         .header('content-disposition', `attachment; filename="${file}"`)
@@ -89,6 +97,6 @@ export function servePage(
     });
 }
 
-function typedIn({ query: { address } }: FastifyRequest<Search>): string {
-  return typeof address === 'string' ? address.trim().slice(0, TYPED_CHARS_MAX) : '';
+function searchedAddress({ query: { address } }: FastifyRequest<Search>): string {
+  return typeof address === 'string' ? address.trim().slice(0, ADDRESS_CHARS_MAX) : '';
 }

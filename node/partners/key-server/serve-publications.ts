@@ -11,36 +11,36 @@ import type {
   PublishedAuthority,
 } from '#node/partners/key-server/lookup/port.ts';
 import { pathOf } from '#node/partners/page-kit/http.ts';
-import { sendNothing } from './responses.ts';
+import { sendNotFound } from './responses.ts';
 
 /**
  * Our own authorities as `publish` knows them: asked for again after some seconds at the soonest, however many strangers want
  * a list. While the inside is away the last ones serve, which are signed and say until when they are good.
  */
-const ASK_AGAIN_MS = 5_000;
+const CACHE_MS = 5_000;
 
-export function knownAuthorities(
+export function cachedAuthorities(
   keys: Pick<PublicKeysPort, 'authorities'>,
   nowMs: () => number = () => performance.now(),
 ): () => Promise<readonly PublishedAuthority[]> {
   let revision: number | null = null;
   let known: readonly PublishedAuthority[] = [];
-  let askedMs = -Infinity;
-  let asking: Promise<void> = Promise.resolve();
+  let fetchedAtMs = -Infinity;
+  let refreshing: Promise<void> = Promise.resolve();
 
-  async function ask(): Promise<void> {
-    const answer = await keys.authorities({ known: revision });
-    if (answer === null) return;
-    ({ revision, authorities: known } = answer);
+  async function refresh(): Promise<void> {
+    const result = await keys.authorities({ known: revision });
+    if (result === null) return;
+    ({ revision, authorities: known } = result);
   }
 
   return async () => {
-    if (nowMs() - askedMs >= ASK_AGAIN_MS) {
-      askedMs = nowMs();
-      asking = ask();
+    if (nowMs() - fetchedAtMs >= CACHE_MS) {
+      fetchedAtMs = nowMs();
+      refreshing = refresh();
     }
-    await asking.catch((error: Error) => {
-      askedMs = -Infinity;
+    await refreshing.catch((error: Error) => {
+      fetchedAtMs = -Infinity;
       if (revision === null) throw Object.assign(error, { statusCode: 503 }); // There is nothing to serve yet.
     });
     return known;
@@ -63,7 +63,7 @@ export function publicationAt(authorities: readonly PublishedAuthority[], path: 
 export function servePublications(app: FastifyInstance, under: '/crl/*' | '/*', find: Publications): void {
   app.get(under, async (request: FastifyRequest, reply) => {
     const found = await find(pathOf(request));
-    if (!found) return sendNothing(reply);
+    if (!found) return sendNotFound(reply);
     const tag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, 22)}"`;
     const ageS = Math.max(0, Math.min(AGE_MAX_S, Math.floor((found.untilMs - Date.now()) / 1000)));
     reply.headers({ etag: tag, 'cache-control': `public, max-age=${ageS}` });

@@ -7,22 +7,22 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import type { PublishedPerson } from './lookup/port.ts';
 import type { KeySource } from './lookup/rate-limit.ts';
-import { allowPages, KEY_AGE_MAX_S, sendMissing, sendNothing, sendText } from './responses.ts';
+import { allowCrossOrigin, KEY_AGE_MAX_S, sendLookupFailure, sendNotFound, sendText } from './responses.ts';
 
 const ROOT = '/.well-known/openpgpkey';
 const NAME = /^[a-z0-9]{32}$/;
 const LOCAL_CHARS_MAX = 254;
 
-interface Names {
+interface WkdRoute {
   readonly Params: { readonly domain?: string; readonly name: string };
   readonly Querystring: { readonly l?: unknown };
 }
 
-export function serveWebKeys(app: FastifyInstance, { keys, lookUp }: KeySource): void {
+export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): void {
   const domainOf = ({ params, hostname }: FastifyRequest): string =>
-    (params as Names['Params']).domain ?? hostname.replace(/:\d+$/, '');
+    (params as WkdRoute['Params']).domain ?? hostname.replace(/:\d+$/, '');
 
-  async function person(request: FastifyRequest<Names>): Promise<PublishedPerson | null> {
+  async function person(request: FastifyRequest<WkdRoute>): Promise<PublishedPerson | null> {
     const domain = domainOf(request);
     const { name } = request.params;
     const { l: local } = request.query;
@@ -32,15 +32,15 @@ export function serveWebKeys(app: FastifyInstance, { keys, lookUp }: KeySource):
     return keys.ofAddress({ address: `${local}@${domain}` });
   }
 
-  const serveKey = async (request: FastifyRequest<Names>, reply: FastifyReply): Promise<FastifyReply> => {
-    if (!NAME.test(request.params.name)) return sendNothing(reply);
+  const serveKey = async (request: FastifyRequest<WkdRoute>, reply: FastifyReply): Promise<FastifyReply> => {
+    if (!NAME.test(request.params.name)) return sendNotFound(reply);
     const found = await lookUp(
       request.ip,
       () => person(request),
       ({ openPgp }) => openPgp,
     );
-    allowPages(reply);
-    if (found.kind !== 'found') return sendMissing(reply, found);
+    allowCrossOrigin(reply);
+    if (found.kind !== 'found') return sendLookupFailure(reply, found);
     return reply
       .header('cache-control', `public, max-age=${KEY_AGE_MAX_S}`)
       .type('application/octet-stream')
@@ -51,8 +51,8 @@ export function serveWebKeys(app: FastifyInstance, { keys, lookUp }: KeySource):
   const servePolicy = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
     const domain = domainOf(request);
     const found = await lookUp(request.ip, async () => (await keys.isPublished({ domain })) || null);
-    allowPages(reply);
-    return found.kind === 'found' ? sendText(reply, 200, '') : sendMissing(reply, found);
+    allowCrossOrigin(reply);
+    return found.kind === 'found' ? sendText(reply, 200, '') : sendLookupFailure(reply, found);
   };
 
   for (const place of [ROOT, `${ROOT}/:domain`]) {

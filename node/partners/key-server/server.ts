@@ -11,17 +11,17 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { createPublicApp } from '../page-kit/app.ts';
 import type { KeySource } from './lookup/rate-limit.ts';
-import { sendNothing, sendText } from './responses.ts';
+import { sendNotFound, sendText } from './responses.ts';
 import { serveHkp } from './serve-hkp.ts';
 import { type OcspSource, serveOcsp } from './serve-ocsp.ts';
 import { servePage } from './serve-page.ts';
 import {
-  knownAuthorities,
+  cachedAuthorities,
   type Publications,
   publicationAt,
   servePublications,
 } from './serve-publications.ts';
-import { serveWebKeys } from './serve-wkd.ts';
+import { serveWkd } from './serve-wkd.ts';
 
 /** What all HTTP listeners of the key server are: limits, headers, and plain words for what goes wrong. */
 const BODY_BYTES_MAX = 64 * 1024; // A form with an address; a question about certificates has some hundred octets.
@@ -49,12 +49,12 @@ function httpApp(
     if (status >= 500) log.error({ error: error.message, route: request.routeOptions.url }, 'request failed');
     return sendText(reply, status, status >= 500 ? 'Not available at the moment.\n' : 'bad request\n');
   });
-  app.setNotFoundHandler((_request, reply) => sendNothing(reply));
+  app.setNotFoundHandler((_request, reply) => sendNotFound(reply));
 
   return app;
 }
 
-export interface ServerParts extends KeySource, OcspSource {
+export interface ServerDeps extends KeySource, OcspSource {
   readonly settings: NonNullable<Settings['publish']>;
   readonly log: Log;
 }
@@ -70,21 +70,21 @@ export interface RunningServer {
 
 /** Without a certificate it speaks plain HTTP, for a proxy. */
 export async function startServer(
-  parts: ServerParts,
+  deps: ServerDeps,
   certificate: ServerCertificate | null = null,
 ): Promise<RunningServer> {
-  const { settings, log } = parts;
+  const { settings, log } = deps;
   const { address: host, port, httpPort, behindTls } = settings;
-  const authorities = knownAuthorities(parts.keys);
+  const authorities = cachedAuthorities(deps.keys);
   const publications: Publications = async (path) => publicationAt(await authorities(), path);
 
   const app = httpApp(settings, { tls: certificate !== null || behindTls, certificate, log });
-  serveWebKeys(app, parts);
-  servePage(app, parts, authorities);
+  serveWkd(app, deps);
+  servePage(app, deps, authorities);
   const plain = httpPort === undefined ? null : httpApp(settings, { tls: false, certificate: null, log });
   for (const one of plain === null ? [app] : [app, plain]) {
-    serveHkp(one, parts);
-    serveOcsp(one, parts);
+    serveHkp(one, deps);
+    serveOcsp(one, deps);
     servePublications(one, '/*', publications);
   }
   const url = await app.listen({ host, port });

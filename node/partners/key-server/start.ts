@@ -12,7 +12,7 @@ import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { directorySearch } from './ldap/search.ts';
 import { startLdap } from './ldap/start-ldap.ts';
 import { publicKeysClient } from './lookup/client.ts';
-import { lookUps } from './lookup/rate-limit.ts';
+import { rateLimitedLookup } from './lookup/rate-limit.ts';
 import { startServer } from './server.ts';
 
 const contextOf = (certificate: ServerCertificate): SecureContext =>
@@ -24,13 +24,15 @@ export const start: StartProcess = async (context) => {
   const { address, ldapPort, ldapsPort } = settings.publish;
   const certificate = await listenerCertificate(context, 'publish');
   const keys = publicKeysClient(layout);
-  const lookUp = lookUps((error) => log.warn({ error: error.message }, 'a question was not answered'));
+  const lookUp = rateLimitedLookup((error) =>
+    log.warn({ error: error.message }, 'a question was not answered'),
+  );
   const ocsp = ipcClient(layout.ocspSocket, tokenFileOf(layout.ocspSocket));
   const server = await startServer(
     {
       ...{ settings: settings.publish, keys, lookUp, log },
       answerOcsp: (request) => ocsp.call<OcspAnswer>('answer', { request }),
-      lookUpStatus: lookUps((error) =>
+      lookUpStatus: rateLimitedLookup((error) =>
         log.warn({ error: error.message }, 'an OCSP question was not answered'),
       ),
     },

@@ -69,12 +69,12 @@ export function serveAssets(app: FastifyInstance): void {
     return reply
       .header('cache-control', `public, max-age=${DAY_SECONDS}`)
       .type('text/css; charset=utf-8')
-      .send(`:root{--brand:#${colour};--on-brand:${inkOn(colour)}}\n`);
+      .send(`:root{--brand:#${colour};--on-brand:${contrastColour(colour)}}\n`);
   });
 }
 
 /** Black or white, whichever has the better contrast (WCAG 2.2 §1.4.3, relative luminance). */
-function inkOn(colour: string): '#000' | '#fff' {
+function contrastColour(colour: string): '#000' | '#fff' {
   const [r = 0, g = 0, b = 0] = [0, 2, 4].map((at) => {
     const value = Number.parseInt(colour.slice(at, at + 2), 16) / 255;
     return value <= 0.04045 ? value / 12.92 : ((value + 0.055) / 1.055) ** 2.4;

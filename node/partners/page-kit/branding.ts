@@ -3,7 +3,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** How the pages look: from the template of the sender's mail domain. */
-export interface Look {
+export interface Branding {
   readonly organisation: string;
   /** `#rrggbb` */
   readonly colour: string;
@@ -13,7 +13,7 @@ export interface Look {
 
 const DEFAULT_COLOUR = '#1c5d99'; // Of the built-in template's pages.
 
-export function lookOfDomain(models: ReadModels, domain: string, language: Language): Look {
+export function brandingOfDomain(models: ReadModels, domain: string, language: Language): Branding {
   const { company, logo, accent, texts } = models.pdf.templateOf(
     domain,
     models.people.organisationOf(`@${domain}`),

@@ -4,9 +4,9 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { Frame } from './frame.ts';
 import { tokenField } from './frame.ts';
 import { type Html, html } from './html.ts';
-import { pageTexts, sizeText } from './texts.ts';
+import { formatFileSize, pageTexts } from './texts.ts';
 
-export interface ReplyLimits {
+export interface ComposeLimits {
   readonly filesMax: number;
   /** Of all files of one answer together. */
   readonly bytesMax: number;
@@ -14,7 +14,7 @@ export interface ReplyLimits {
 }
 
 /** `otherLetter`: the form is not of the letter of this session. */
-export type ReplyProblem = FormProblem | 'otherLetter';
+export type UploadProblem = FormProblem | 'otherLetter';
 export type FormProblem =
   | 'empty'
   | 'noRecipient'
@@ -25,7 +25,7 @@ export type FormProblem =
   | 'formTooOld'
   | 'unavailableText';
 
-export interface AnswerFormFacts {
+export interface ComposeFormProps {
   readonly action: string;
   readonly formToken: string;
   /** Under these two the script keeps what is typed: which letter, and who types. */
@@ -47,17 +47,17 @@ export interface AnswerFormFacts {
 /** Without a script each input keeps one choice only, and phones choose one file at a time. */
 const PLAIN_INPUTS = 5;
 
-const valuesOf = (language: Language, limits: ReplyLimits) => ({
-  size: sizeText(language, limits.bytesMax),
+const valuesOf = (language: Language, limits: ComposeLimits) => ({
+  size: formatFileSize(language, limits.bytesMax),
   count: limits.filesMax,
   characters: new Intl.NumberFormat(language).format(limits.messageBytesMax),
 });
 
-export function problemText(language: Language, problem: FormProblem, limits: ReplyLimits): string {
+export function problemText(language: Language, problem: FormProblem, limits: ComposeLimits): string {
   return pageTexts(language)(`common.formProblems.${problem}`, valuesOf(language, limits));
 }
 
-export function answerForm({ language }: Frame, limits: ReplyLimits, facts: AnswerFormFacts): Html {
+export function composeForm({ language }: Frame, limits: ComposeLimits, facts: ComposeFormProps): Html {
   const t = pageTexts(language);
   const limit = valuesOf(language, limits);
   const { draft } = facts;

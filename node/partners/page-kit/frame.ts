@@ -7,13 +7,13 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import type { Look } from './branding.ts';
+import type { Branding } from './branding.ts';
 import { Html, html, paragraphs } from './html.ts';
-import { dateTimeText, pageTexts } from './texts.ts';
+import { formatTimestamp, pageTexts } from './texts.ts';
 
 export interface Frame {
   readonly language: Language;
-  readonly look: Look;
+  readonly branding: Branding;
   readonly root: './' | '../' | '../../';
   /** Where the language form returns to, below the root; null = no choice of language here. */
   readonly here: string | null;
@@ -26,10 +26,10 @@ export interface Frame {
 }
 
 /** Until a link has said whose pages these are. */
-export const PLAIN_LOOK: Look = { organisation: '', colour: '#1c5d99', logo: null, footer: '' };
+export const DEFAULT_BRANDING: Branding = { organisation: '', colour: '#1c5d99', logo: null, footer: '' };
 
 export function page(frame: Frame, title: string, content: Html): string {
-  const { language, look, root, more } = frame;
+  const { language, branding, root, more } = frame;
   return html`${new Html('<!doctype html>')}
 <html lang="${language}">
 <head>
@@ -37,20 +37,20 @@ export function page(frame: Frame, title: string, content: Html): string {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="robots" content="noindex">
 <meta name="color-scheme" content="light dark">
-<title>${title}${look.organisation === '' ? '' : ` · ${look.organisation}`}</title>
+<title>${title}${branding.organisation === '' ? '' : ` · ${branding.organisation}`}</title>
 <link rel="icon" href="data:,">
 <link rel="stylesheet" href="${root}portal.css">
-<link rel="stylesheet" href="${root}look/${look.colour.slice(1)}.css">
+<link rel="stylesheet" href="${root}look/${branding.colour.slice(1)}.css">
 ${(more?.sheets ?? []).map((name) => html`<link rel="stylesheet" href="${root}${name}">`)}
 </head>
 <body>
-<header class="band"><div class="inner">${brand(look)}${languageForm(frame)}</div></header>
+<header class="band"><div class="inner">${brand(branding)}${languageForm(frame)}</div></header>
 ${more?.nav ?? null}
 <main class="inner">
 <h1>${title}</h1>
 ${content}
 </main>
-<footer class="inner foot">${paragraphs(look.footer)}</footer>
+<footer class="inner foot">${paragraphs(branding.footer)}</footer>
 <script src="${root}portal.js" defer></script>
 ${(more?.scripts ?? []).map((name) => html`<script type="module" src="${root}${name}"></script>`)}
 </body>
@@ -58,7 +58,7 @@ ${(more?.scripts ?? []).map((name) => html`<script type="module" src="${root}${n
 `.text;
 }
 
-function brand({ logo, organisation }: Look): Html {
+function brand({ logo, organisation }: Branding): Html {
   if (logo === null) return html`<span class="brand">${organisation}</span>`;
   return html`<img class="logo" src="data:${logo.type};base64,${logo.base64}" alt="${organisation}">`;
 }
@@ -79,7 +79,7 @@ function languageForm({ language, here, root }: Frame): Html {
 
 /** A moment, in UTC as a gateway has no home; the script makes it the time of the place where it is read. */
 export function timeOf(language: Language, atMs: number): Html {
-  return html`<time datetime="${new Date(atMs).toISOString()}">${dateTimeText(language, atMs)}</time>`;
+  return html`<time datetime="${new Date(atMs).toISOString()}">${formatTimestamp(language, atMs)}</time>`;
 }
 
 /** Told by screen readers at once. */

@@ -12,12 +12,12 @@ import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { asciiBytes, utf8Bytes } from '#domain/formats/mime/text.ts';
 
-const LINE_OCTETS = 57; // Of base64: pieces of whole lines join to one encoding.
+const LINE_BYTES = 57; // Of base64: pieces of whole lines join to one encoding.
 const NAME_CHARS_MAX = 200; // Longer than any real file name; keeps the field short.
 const REFERENCES_MAX = 30; // More than any program follows.
 const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,63}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,63}$/;
 
-export interface AnswerHead {
+export interface MessageHead {
   /** The partner. */
   readonly from: string;
   readonly to: readonly string[];
@@ -32,7 +32,7 @@ export interface AnswerHead {
   readonly atMs: number;
 }
 
-export class AnswerMail {
+export class MessageBuilder {
   readonly #boundary: string;
   #rest: Uint8Array = new Uint8Array(0);
 
@@ -41,7 +41,7 @@ export class AnswerMail {
   }
 
   /** Fields and the text. The Message-ID is the gateway's, which knows the answer again when it is sent twice. */
-  begin(head: AnswerHead, message: string): Uint8Array {
+  begin(head: MessageHead, message: string): Uint8Array {
     const { from, to, cc, subject, quoted, atMs } = head;
     const [inReplyTo = ''] = idsIn(head.inReplyTo);
     // RFC 5322 §3.6.4: those of the mail that is answered, then its own.
@@ -83,7 +83,7 @@ export class AnswerMail {
 
   piece(bytes: Uint8Array): Uint8Array {
     const all = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
-    const whole = all.length - (all.length % LINE_OCTETS);
+    const whole = all.length - (all.length % LINE_BYTES);
     this.#rest = Buffer.from(all.subarray(whole));
     return Buffer.concat([...encodeBase64([all.subarray(0, whole)])]);
   }

@@ -11,8 +11,8 @@ import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { SealedHeader } from '#node/storage/spool/incoming-mail.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
-import type { ReplyLimits, ReplyProblem } from './compose-form.ts';
-import { type AnswerHead, AnswerMail } from './message-builder.ts';
+import type { ComposeLimits, UploadProblem } from './compose-form.ts';
+import { MessageBuilder, type MessageHead } from './message-builder.ts';
 
 /** An answer as a sealed file of a spool (AnswerUpload). */
 const HEADER_BYTES_MAX = 64 * 1024; // Of the sealed file: some addresses and facts.
@@ -21,7 +21,7 @@ export function spoolFile(
   spool: SpoolWriter,
   name: string,
   header: (sizeBytes: number, files: number) => SealedHeader,
-): AnswerFile {
+): UploadFile {
   const incoming = spool.incoming(name, HEADER_BYTES_MAX);
   return {
     get sizeBytes() {
@@ -42,7 +42,7 @@ export function keepField(fields: URLSearchParams, name: string, value: string):
 }
 
 /** Where the sealed octets go. */
-export interface AnswerFile {
+export interface UploadFile {
   readonly sizeBytes: number;
   /** A promise asks to wait with the next piece; it never rejects. */
   push(bytes: Uint8Array): Promise<unknown> | undefined;
@@ -52,26 +52,26 @@ export interface AnswerFile {
 }
 
 /** Goes with the answer without being uploaded: a file of the mail that is passed on. */
-export interface EnclosedFile {
+export interface ForwardedFile {
   readonly name: string;
   readonly type: string;
   readonly pieces: Iterable<Uint8Array>;
 }
 
-export interface UploadParts {
-  readonly file: AnswerFile;
-  readonly limits: ReplyLimits;
+export interface UploadOptions {
+  readonly file: UploadFile;
+  readonly limits: ComposeLimits;
   readonly formToken: string;
   /** What stands above the text, by the other fields of the form, or why it cannot be sent. */
-  readonly head: (fields: URLSearchParams) => AnswerHead | ReplyProblem;
+  readonly head: (fields: URLSearchParams) => MessageHead | UploadProblem;
   /** All fields stand in front of the files, as browsers send them: one that does not is refused. */
   readonly fieldsFirst?: boolean;
-  readonly enclosed?: readonly EnclosedFile[];
+  readonly enclosed?: readonly ForwardedFile[];
   /** Something goes along that was not typed. */
   readonly mayBeEmpty?: boolean;
 }
 
-export type Uploaded =
+export type UploadResult =
   | {
       readonly kind: 'stored';
       readonly submission: string;
@@ -85,17 +85,17 @@ export type Uploaded =
     }
   | {
       readonly kind: 'refused';
-      readonly problem: ReplyProblem;
+      readonly problem: UploadProblem;
       readonly message: string;
       readonly fields: URLSearchParams;
     };
 
 const SUBMISSION = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 
-export class AnswerUpload {
-  readonly #parts: UploadParts;
-  readonly #onRefused: (problem: ReplyProblem) => void;
-  readonly #mail = new AnswerMail(newBoundary());
+export class MessageUpload {
+  readonly #options: UploadOptions;
+  readonly #onRefused: (problem: UploadProblem) => void;
+  readonly #mail = new MessageBuilder(newBoundary());
   /** In the order of the form; what is asked for once is the first of its name. */
   readonly fields = new URLSearchParams();
   readonly #content = createHash('sha256');
@@ -103,11 +103,11 @@ export class AnswerUpload {
   #files = 0;
   #bytes = 0;
   #reading: Promise<void> = Promise.resolve();
-  #problem: ReplyProblem | null = null;
+  #problem: UploadProblem | null = null;
 
   /** `onRefused`: at once, also in the middle of a file. */
-  constructor(parts: UploadParts, onRefused: (problem: ReplyProblem) => void) {
-    this.#parts = parts;
+  constructor(options: UploadOptions, onRefused: (problem: UploadProblem) => void) {
+    this.#options = options;
     this.#onRefused = onRefused;
   }
 
@@ -121,7 +121,7 @@ export class AnswerUpload {
   }
 
   /** Why it is refused; the first reason counts. */
-  get problem(): ReplyProblem | null {
+  get problem(): UploadProblem | null {
     return this.#problem;
   }
 
@@ -133,23 +133,23 @@ export class AnswerUpload {
   }
 
   /** Drops what was written. */
-  refuse(problem: ReplyProblem): void {
+  refuse(problem: UploadProblem): void {
     if (this.#problem !== null) return;
     this.#problem = problem;
-    this.#parts.file.abort();
+    this.#options.file.abort();
     this.#onRefused(problem);
   }
 
   /** When the form has ended. A disk that is full is told as `unavailableText`. */
-  async finish(): Promise<Uploaded> {
+  async finish(): Promise<UploadResult> {
     await this.#reading;
-    const { file, formToken } = this.#parts;
+    const { file, formToken } = this.#options;
     const { fields } = this;
     const message = this.message ?? '';
     const submission = fields.get('submission') ?? '';
     if (fields.get('token') !== formToken) this.refuse('otherLetter');
     else if (!SUBMISSION.test(submission)) this.refuse('formTooOld');
-    else if (message.trim() === '' && this.#files === 0 && !this.#parts.mayBeEmpty) this.refuse('empty');
+    else if (message.trim() === '' && this.#files === 0 && !this.#options.mayBeEmpty) this.refuse('empty');
     const beginsAt = this.#problem === null ? await this.#end(message) : 0;
     if (this.#problem !== null) return { kind: 'refused', problem: this.#problem, message, fields };
     try {
@@ -170,37 +170,37 @@ export class AnswerUpload {
       if (name === '' && sizeBytes === 0) this.#beginFile(name, type);
       sizeBytes += piece.length;
       this.#bytes += piece.length;
-      if (this.#bytes > this.#parts.limits.bytesMax) this.refuse('tooLarge');
+      if (this.#bytes > this.#options.limits.bytesMax) this.refuse('tooLarge');
       this.#content.update(piece);
-      await this.#parts.file.push(this.#mail.piece(piece));
+      await this.#options.file.push(this.#mail.piece(piece));
     }
     if (name === '' && sizeBytes === 0) return; // An input without a file.
     this.#content.update(`${sizeBytes}`);
-    this.#parts.file.push(this.#mail.endFile());
+    this.#options.file.push(this.#mail.endFile());
   }
 
   #beginFile(name: string, type: string): void {
     this.#files += 1;
-    if (this.#files > this.#parts.limits.filesMax) this.refuse('tooMany');
+    if (this.#files > this.#options.limits.filesMax) this.refuse('tooMany');
     if (this.#files === 1 && this.message !== null) this.#begin(this.message);
-    if (!this.#begun && this.#parts.fieldsFirst) this.refuse('cutOff');
+    if (!this.#begun && this.#options.fieldsFirst) this.refuse('cutOff');
     this.#content.update(JSON.stringify([name, type]));
-    this.#parts.file.push(this.#mail.beginFile(name, type));
+    this.#options.file.push(this.#mail.beginFile(name, type));
   }
 
   #begin(message: string): void {
-    const head = this.#parts.head(this.fields);
+    const head = this.#options.head(this.fields);
     if (typeof head === 'string') {
       this.refuse(head);
       return;
     }
     this.#begun = true;
-    this.#parts.file.push(this.#mail.begin(head, message));
+    this.#options.file.push(this.#mail.begin(head, message));
   }
 
   /** A text that came behind the files is written behind them; gives where the mail begins then. */
   async #end(message: string): Promise<number> {
-    const { file, enclosed = [] } = this.#parts;
+    const { file, enclosed = [] } = this.#options;
     if (!this.#begun && this.#files === 0) this.#begin(message);
     for (const { name, type, pieces } of enclosed) {
       file.push(this.#mail.beginFile(name, type));

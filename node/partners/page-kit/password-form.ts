@@ -12,7 +12,7 @@ export interface PasswordForm {
   readonly formToken: string | null;
 }
 
-export function chooseForm(
+export function choosePasswordPage(
   frame: Frame,
   { title, lead, button, before }: { title: string; lead: string; button: string; before?: Html },
   form: PasswordForm,

@@ -22,7 +22,7 @@ export function withPageTexts<C extends Catalogue>(
 }
 
 /** A waiting time in a single unit, rounded up. */
-export function waitText(language: Language, ms: number): string {
+export function formatWait(language: Language, ms: number): string {
   const t = pageTexts(language);
   if (ms <= 90_000) return t('common.seconds', { count: Math.ceil(ms / 1000) });
   if (ms <= 90 * MINUTE_MS) return t('common.minutes', { count: Math.ceil(ms / MINUTE_MS) });
@@ -30,9 +30,9 @@ export function waitText(language: Language, ms: number): string {
 }
 
 export const lockedText = (language: Language, waitMs: number): string =>
-  pageTexts(language)('common.locked', { time: waitText(language, waitMs) });
+  pageTexts(language)('common.locked', { time: formatWait(language, waitMs) });
 
-export function sizeText(language: Language, bytes: number): string {
+export function formatFileSize(language: Language, bytes: number): string {
   const inMb = bytes >= 1024 * 1024;
   const number = inMb ? bytes / (1024 * 1024) : Math.ceil(bytes / 1024);
   const text = new Intl.NumberFormat(language, { maximumFractionDigits: inMb ? 1 : 0 }).format(number);
@@ -40,7 +40,7 @@ export function sizeText(language: Language, bytes: number): string {
 }
 
 /** In UTC, with the name of the zone. */
-export function dateTimeText(language: Language, atMs: number): string {
+export function formatTimestamp(language: Language, atMs: number): string {
   const date = { day: 'numeric', month: 'long', year: 'numeric' } as const;
   const time = { hour: '2-digit', minute: '2-digit', timeZone: 'UTC', timeZoneName: 'short' } as const;
   return new Intl.DateTimeFormat(localeOf(language), { ...date, ...time }).format(atMs);

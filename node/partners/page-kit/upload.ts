@@ -7,11 +7,11 @@
  */
 import type { Readable } from 'node:stream';
 import { Busboy, type BusboyConfig, type BusboyHeaders } from '@fastify/busboy';
-import type { ReplyProblem } from './compose-form.ts';
-import { AnswerUpload, keepField, type Uploaded, type UploadParts } from './message-upload.ts';
+import type { UploadProblem } from './compose-form.ts';
+import { keepField, MessageUpload, type UploadOptions, type UploadResult } from './message-upload.ts';
 
 /** A text that is too long comes back whole, to be shortened: a thousand pages. */
-const KEPT_BYTES_MAX = 4 * 1024 * 1024;
+const FIELD_BYTES_MAX = 4 * 1024 * 1024;
 const FIELDS_MAX = 200; // Recipients are one each.
 const EMPTY_INPUTS_MAX = 20; // Each input without a file counts as one.
 
@@ -19,15 +19,19 @@ type Headers = Record<string, string | string[] | undefined>;
 
 function formOf(headers: Headers, limits: BusboyConfig['limits']): ReturnType<typeof Busboy> | null {
   try {
-    const all = { fieldSize: KEPT_BYTES_MAX, fields: FIELDS_MAX, ...limits };
+    const all = { fieldSize: FIELD_BYTES_MAX, fields: FIELDS_MAX, ...limits };
     return Busboy({ headers: headers as BusboyHeaders, limits: all });
   } catch {
     return null; // No form, or one without a boundary.
   }
 }
 
-export function takeUpload(body: Readable, headers: Headers, parts: UploadParts): Promise<Uploaded> {
-  const { filesMax, bytesMax, messageBytesMax } = parts.limits;
+export function receiveUpload(
+  body: Readable,
+  headers: Headers,
+  options: UploadOptions,
+): Promise<UploadResult> {
+  const { filesMax, bytesMax, messageBytesMax } = options.limits;
   const form = formOf(headers, { files: filesMax + EMPTY_INPUTS_MAX, fileSize: bytesMax });
   if (form === null) {
     return Promise.resolve({
@@ -44,27 +48,27 @@ export function takeUpload(body: Readable, headers: Headers, parts: UploadParts)
       settled = true;
       body.unpipe(form);
       body.resume(); // What still comes is read and forgotten, so that the answer reaches the browser.
-      const { problem, message, fields } = answer;
-      if (problem === null) answer.finish().then(resolve, reject);
+      const { problem, message, fields } = upload;
+      if (problem === null) upload.finish().then(resolve, reject);
       else resolve({ kind: 'refused', problem, message: message ?? '', fields });
     };
-    const answer = new AnswerUpload(parts, (problem) => {
+    const upload = new MessageUpload(options, (problem) => {
       // A text that stands behind the files is still to come.
-      if (answer.message !== null || problem === 'cutOff') settle();
+      if (upload.message !== null || problem === 'cutOff') settle();
     });
-    const refuse = (problem: ReplyProblem): void => {
-      if (!settled) answer.refuse(problem); // What has come whole is not dropped when the browser leaves.
+    const refuse = (problem: UploadProblem): void => {
+      if (!settled) upload.refuse(problem); // What has come whole is not dropped when the browser leaves.
     };
     form.on('field', (name, value, _cutName, cut) => {
-      answer.field(name, value);
+      upload.field(name, value);
       if (name !== 'message') return;
       if (cut || Buffer.byteLength(value) > messageBytesMax) refuse('textTooLong');
-      else if (answer.problem !== null) settle();
+      else if (upload.problem !== null) settle();
     });
     form.on('file', (_name, stream, filename, _encoding, type) => {
       stream.on('limit', () => refuse('tooLarge'));
       stream.on('error', () => refuse('cutOff'));
-      answer.file(stream, originalName(filename), type);
+      upload.file(stream, originalName(filename), type);
     });
     form.on('filesLimit', () => refuse('tooMany'));
     form.on('fieldsLimit', () => refuse('cutOff'));

@@ -10,10 +10,10 @@ import type { KeysPort, TokenPurpose } from '#node/pki/keys/port.ts';
 const join = (portalUrl: string, path: string): string => `${portalUrl.replace(/\/+$/, '')}/${path}`;
 
 /** Behind the reply button. */
-export const answerAddress = (portalUrl: string, token: string): string => join(portalUrl, `answer/${token}`);
+export const replyUrl = (portalUrl: string, token: string): string => join(portalUrl, `answer/${token}`);
 
 /** Where an invited partner chooses a password. */
-export const registerAddress = (portalUrl: string, token: string): string =>
+export const registrationUrl = (portalUrl: string, token: string): string =>
   join(portalUrl, `register/${token}`);
 
 const linkSchema = z.strictObject({

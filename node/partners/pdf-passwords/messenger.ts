@@ -10,7 +10,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 
 const TIMEOUT_MS = 10_000; // A mail waits for it; a slow messenger gets it again later.
-const ANSWER_BYTES_MAX = 4096; // Nobody reads it.
+const RESPONSE_BYTES_MAX = 4096; // Nobody reads it.
 
 export interface MessengerOrder {
   /** Of the event that carries the password: stream and version. */
@@ -34,11 +34,11 @@ export async function handOver(
   const timestamp = String(Math.floor(nowMs / 1000));
   const data = Buffer.concat([Buffer.from(`${timestamp}.${order}.`, 'utf8'), body]);
   const { signature } = await ports.keys.signOrder({ data });
-  const answer = await ports.fetch.post({
+  const result = await ports.fetch.post({
     url,
     redirects: 'moved-same-origin', // The body contains a password.
     timeoutMs: TIMEOUT_MS,
-    bytesMax: ANSWER_BYTES_MAX,
+    bytesMax: RESPONSE_BYTES_MAX,
     body,
     headers: {
       'content-type': 'application/json',
@@ -47,7 +47,7 @@ export async function handOver(
       'sealgate-signature': Buffer.from(signature).toString('base64url'),
     },
   });
-  return answer.kind === 'ok'
+  return result.kind === 'ok'
     ? { kind: 'done' }
-    : { kind: 'failed', detail: `${answer.kind}: ${answer.detail}` };
+    : { kind: 'failed', detail: `${result.kind}: ${result.detail}` };
 }

@@ -10,7 +10,7 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import { pdfAddressDecider, pdfAddressStream } from '#domain/partners/pdf/pdf-address.ts';
 import { pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { passwordsOfLetter } from '#domain/partners/pdf/reply-passwords.ts';
+import { replyPasswords } from '#domain/partners/pdf/reply-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
@@ -77,7 +77,7 @@ export async function logIn(
   /** False: something is asked for besides; until then the attempt counts as one that failed. */
   completes = true,
 ): Promise<LoginResult> {
-  const passwords = passwordsOfLetter(await readPair(ports.ledger, pair), writtenAt);
+  const passwords = replyPasswords(await readPair(ports.ledger, pair), writtenAt);
   if (passwords.length === 0) return { kind: 'wrong' };
   const access = pdfAccessStream(pair.sender, pair.recipient);
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
@@ -90,12 +90,12 @@ export async function logIn(
     return { kind: 'locked', untilMs: state.lockedUntil };
   }
   const stream = pdfPairStream(pair.sender, pair.recipient);
-  let right: number | null = null;
+  let matchedVersion: number | null = null;
   for (const { version } of passwords) {
-    if (await ports.keys.checkPdfPassword({ stream, version, password })) right ??= version;
+    if (await ports.keys.checkPdfPassword({ stream, version, password })) matchedVersion ??= version;
   }
-  if (right === null) return { kind: 'wrong' };
-  if (!completes) return { kind: 'in', password: right };
+  if (matchedVersion === null) return { kind: 'wrong' };
+  if (!completes) return { kind: 'in', password: matchedVersion };
   await execute(
     ports.ledger,
     pdfAccessDecider,
@@ -103,5 +103,5 @@ export async function logIn(
     { type: 'CompletePdfLogin', at: meta.atMs },
     { ...meta, requestId: `${meta.requestId}|success` },
   );
-  return { kind: 'in', password: right };
+  return { kind: 'in', password: matchedVersion };
 }

@@ -9,16 +9,16 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type PasswordProblem, problemOfChosen } from '#domain/partners/pdf/password-form.ts';
+import { type PasswordProblem, validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
+  currentPassword,
   PDF_PASSWORD_EVENT,
   type PdfPair,
   type PdfPairCommand,
   type PdfPairRefusal,
   type PdfPassword,
   type PdfPasswordOrigin,
-  passwordInForce,
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
@@ -78,10 +78,10 @@ export async function ensurePassword(
     origin: 'made',
     spoolId,
     seal: (subject, place) => ports.keys.makePdfPassword({ form, bits, subject, place }),
-    isDone: (state) => passwordInForce(state, meta.atMs) !== null,
+    isDone: (state) => currentPassword(state, meta.atMs) !== null,
   };
   const { state, refusal } = await record(ports, policy, pair, sealing, meta);
-  const password = passwordInForce(state, meta.atMs);
+  const password = currentPassword(state, meta.atMs);
   if (password) return { kind: 'done', stream: pdfPairStream(pair.sender, pair.recipient), password };
   return { kind: 'refused', refusal: refusal ?? 'no-password' };
 }
@@ -102,7 +102,7 @@ export async function setPassword(
   const { password, origin, spoolId } = given;
   const rules = { charactersMin: policy.chosenCharactersMin, encryption: policy.encryption };
   const addresses = [pair.sender, pair.recipient];
-  const problem = problemOfChosen(password, rules, addresses);
+  const problem = validateChosenPassword(password, rules, addresses);
   if (problem) return { kind: 'refused', refusal: problem };
   if (await isGuessable(password, addresses)) return { kind: 'refused', refusal: 'too-simple' };
   const sealing: Sealing = {

@@ -13,13 +13,13 @@ import { cookieOf, cookiesOf, cookieWriter } from '../page-kit/http.ts';
 const LANGUAGE_COOKIE = 'sealgate-portal-language';
 /** Proxies take a Cookie field of 8 KB (nginx: large_client_header_buffers); the letters opened first give way. */
 const COOKIES_CHARS_MAX = 6000;
-export const LETTER = /^[A-Za-z0-9_-]{16}$/;
+export const MESSAGE_KEY = /^[A-Za-z0-9_-]{16}$/;
 
 export interface Cookies {
   /** `letter`: null = the one that was opened last. */
-  sessionOf(request: FastifyRequest, letter: string | null): string | null;
+  sessionOf(request: FastifyRequest, messageKey: string | null): string | null;
   /** Null ends it in this browser. */
-  setSession(reply: FastifyReply, letter: string, session: string | null): void;
+  setSession(reply: FastifyReply, messageKey: string, session: string | null): void;
   /** Before a new one is set. */
   makeRoom(request: FastifyRequest, reply: FastifyReply, session: string): void;
   languageOf(request: FastifyRequest): Language | null;
@@ -30,15 +30,17 @@ export function cookies(isTls: boolean): Cookies {
   const { hostPrefix, setForSession, setForYear, remove } = cookieWriter(isTls);
   const prefix = `${hostPrefix}sealgate-portal-`;
   const sessionsOf = (request: FastifyRequest): [string, string][] =>
-    cookiesOf(request).filter(([key]) => key.startsWith(prefix) && LETTER.test(key.slice(prefix.length)));
+    cookiesOf(request).filter(
+      ([key]) => key.startsWith(prefix) && MESSAGE_KEY.test(key.slice(prefix.length)),
+    );
   return {
-    sessionOf(request, letter) {
+    sessionOf(request, messageKey) {
       const all = sessionsOf(request);
-      const found = letter === null ? all.at(-1) : all.find(([key]) => key === `${prefix}${letter}`);
+      const found = messageKey === null ? all.at(-1) : all.find(([key]) => key === `${prefix}${messageKey}`);
       return found?.[1] ?? null;
     },
-    setSession(reply, letter, session) {
-      const name = `${prefix}${letter}`;
+    setSession(reply, messageKey, session) {
+      const name = `${prefix}${messageKey}`;
       if (session === null) remove(reply, name);
       else setForSession(reply, name, session);
     },

@@ -1,9 +1,9 @@
 /** What the routes of the portal share: its parts, how a page is sent, how a form is read. */
 
 import type { FastifyRequest } from 'fastify';
-import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
+import { DEFAULT_BRANDING, type Frame } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
-import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
+import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
@@ -12,22 +12,22 @@ import type { Cookies } from './cookies.ts';
 
 type PortalSettings = NonNullable<Settings['portal']>;
 
-export interface PortalParts {
+export interface PortalDeps {
   readonly settings: PortalSettings;
   readonly hostname: string;
-  readonly desk: PortalDesk;
+  readonly backend: PortalBackend;
   readonly spool: SpoolWriter;
   readonly log: Log;
 }
 
-export interface Portal extends PortalParts {
+export interface Portal extends PortalDeps {
   readonly cookies: Cookies;
 }
 
 /** For a page of nobody's in particular. */
 export function plainFrame(portal: Portal, request: FastifyRequest): Frame {
   const language = portal.cookies.languageOf(request) ?? browserLanguage(request);
-  return { language, look: PLAIN_LOOK, root: rootOf(request), here: null };
+  return { language, branding: DEFAULT_BRANDING, root: rootOf(request), here: null };
 }
 
 export function fieldsOf(request: FastifyRequest): URLSearchParams {

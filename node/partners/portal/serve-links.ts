@@ -3,32 +3,32 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage } from '#domain/kernel/language.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
-import type { Opening, SignedIn } from '#node/partners/portal/backend/port.ts';
+import type { LinkState, SignInResult } from '#node/partners/portal/backend/port.ts';
 import { sendError, sendPage } from '../page-kit/http.ts';
 import {
   codePage,
-  deadEndPage,
   invitationPage,
-  type SignInTrouble,
+  outcomePage,
+  type SignInError,
   signInPage,
 } from './pages/sign-in-pages.ts';
 import { fieldsOf, type Portal, plainFrame } from './portal.ts';
 
 type LinkRequest = FastifyRequest<{ Params: { link: string } }>;
-type Known = Extract<Opening, { kind: 'reply' | 'invitation' }>;
+type Known = Extract<LinkState, { kind: 'reply' | 'invitation' }>;
 
 export function serveLinks(app: FastifyInstance, portal: Portal): void {
-  const { desk, cookies } = portal;
+  const { backend, cookies } = portal;
 
   function signIn(
     request: FastifyRequest,
     reply: FastifyReply,
-    { session, letter }: Extract<SignedIn, { kind: 'signed-in' }>,
+    { session, letter: messageKey }: Extract<SignInResult, { kind: 'signed-in' }>,
     root: './' | '../',
   ): FastifyReply {
     cookies.makeRoom(request, reply, session);
-    cookies.setSession(reply, letter, session);
-    return reply.redirect(`${root}letter/${letter}/reply`, 303);
+    cookies.setSession(reply, messageKey, session);
+    return reply.redirect(`${root}letter/${messageKey}/reply`, 303);
   }
 
   /** Answers whatever leads nowhere; otherwise the opened link with its frame. */
@@ -37,18 +37,22 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     reply: FastifyReply,
     kind: Known['kind'],
   ): Promise<{ opening: Known; frame: Frame } | null> {
-    const opening = await desk.open({ link: request.params.link });
-    if (opening.kind === kind) {
-      const language = cookies.languageOf(request) ?? opening.language;
+    const linkState = await backend.open({ link: request.params.link });
+    if (linkState.kind === kind) {
+      const language = cookies.languageOf(request) ?? linkState.language;
       const here = `${kind === 'reply' ? 'answer' : 'register'}/${request.params.link}`;
-      return { opening, frame: { language, look: opening.look, root: '../', here } };
+      return { opening: linkState, frame: { language, branding: linkState.branding, root: '../', here } };
     }
     const frame = plainFrame(portal, request);
-    if (opening.kind === 'expired') {
-      const own = { ...frame, look: opening.look, language: cookies.languageOf(request) ?? opening.language };
-      sendPage(reply, 410, deadEndPage(own, 'expired'));
-    } else if (opening.kind === 'unavailable') sendPage(reply, 503, deadEndPage(frame, 'unavailable'));
-    else sendPage(reply, 404, deadEndPage(frame, 'unknown'));
+    if (linkState.kind === 'expired') {
+      const own = {
+        ...frame,
+        branding: linkState.branding,
+        language: cookies.languageOf(request) ?? linkState.language,
+      };
+      sendPage(reply, 410, outcomePage(own, 'expired'));
+    } else if (linkState.kind === 'unavailable') sendPage(reply, 503, outcomePage(frame, 'unavailable'));
+    else sendPage(reply, 404, outcomePage(frame, 'unknown'));
     return null;
   }
 
@@ -62,24 +66,24 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const opened = await open(request, reply, 'reply');
     if (!opened) return reply;
     const fields = fieldsOf(request);
-    const again = (status: number, trouble: SignInTrouble): FastifyReply =>
-      sendPage(reply, status, signInPage(opened.frame, opened.opening, trouble));
+    const again = (status: number, problem: SignInError): FastifyReply =>
+      sendPage(reply, status, signInPage(opened.frame, opened.opening, problem));
     const password = fields.get('password') ?? '';
-    const answer = await desk.signIn({ link: request.params.link, password, address: request.ip });
-    switch (answer.kind) {
+    const result = await backend.signIn({ link: request.params.link, password, address: request.ip });
+    switch (result.kind) {
       case 'signed-in':
-        return signIn(request, reply, answer, '../');
+        return signIn(request, reply, result, '../');
       case 'code':
-        return sendPage(reply, 200, codePage({ ...opened.frame, here: null }, answer.pending, null));
+        return sendPage(reply, 200, codePage({ ...opened.frame, here: null }, result.pending, null));
       case 'locked':
-        return again(429, { kind: 'locked', waitMs: answer.waitMs });
+        return again(429, { kind: 'locked', waitMs: result.waitMs });
       case 'wrong':
         return again(403, { kind: 'wrong' });
       case 'unavailable':
-        return sendPage(reply, 503, deadEndPage(opened.frame, 'unavailable'));
+        return sendPage(reply, 503, outcomePage(opened.frame, 'unavailable'));
       case 'expired':
       case 'unknown':
-        return sendPage(reply, 404, deadEndPage(opened.frame, answer.kind));
+        return sendPage(reply, 404, outcomePage(opened.frame, result.kind));
     }
   });
 
@@ -87,24 +91,24 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const fields = fieldsOf(request);
     const pending = fields.get('pending') ?? '';
     const frame = plainFrame(portal, request);
-    const again = (status: number, trouble: SignInTrouble): FastifyReply =>
-      sendPage(reply, status, codePage(frame, pending, trouble));
-    if (!TOKEN.test(pending)) return sendPage(reply, 404, deadEndPage(frame, 'unknown'));
+    const again = (status: number, problem: SignInError): FastifyReply =>
+      sendPage(reply, status, codePage(frame, pending, problem));
+    if (!TOKEN.test(pending)) return sendPage(reply, 404, outcomePage(frame, 'unknown'));
     const code = (fields.get('code') ?? '').slice(0, CODE_CHARS_MAX);
-    const answer = await desk.confirm({ pending, code, address: request.ip });
-    switch (answer.kind) {
+    const result = await backend.confirm({ pending, code, address: request.ip });
+    switch (result.kind) {
       case 'signed-in':
-        return signIn(request, reply, answer, './');
+        return signIn(request, reply, result, './');
       case 'locked':
-        return again(429, { kind: 'locked', waitMs: answer.waitMs });
+        return again(429, { kind: 'locked', waitMs: result.waitMs });
       case 'wrong':
         return again(403, { kind: 'wrong' });
       case 'unavailable':
-        return sendPage(reply, 503, deadEndPage(frame, 'unavailable'));
+        return sendPage(reply, 503, outcomePage(frame, 'unavailable'));
       case 'expired':
       case 'unknown':
       case 'code':
-        return sendPage(reply, 410, deadEndPage(frame, 'codeExpired'));
+        return sendPage(reply, 410, outcomePage(frame, 'codeExpired'));
     }
   });
 
@@ -120,8 +124,8 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const fields = fieldsOf(request);
     const password = fields.get('password') ?? '';
     if (password !== fields.get('again')) return sendPage(reply, 422, invitation(opened, 'differ'));
-    const answer = await desk.register({ link: request.params.link, password });
-    if (answer.kind === 'refused') return sendPage(reply, 422, invitation(opened, answer.problem));
+    const result = await backend.register({ link: request.params.link, password });
+    if (result.kind === 'refused') return sendPage(reply, 422, invitation(opened, result.problem));
     const status = {
       registered: 200,
       used: 410,
@@ -129,18 +133,18 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       elsewhere: 403,
       unknown: 404,
       unavailable: 503,
-    }[answer.kind];
-    return sendPage(reply, status, deadEndPage({ ...opened.frame, here: null }, answer.kind));
+    }[result.kind];
+    return sendPage(reply, status, outcomePage({ ...opened.frame, here: null }, result.kind));
   });
 
   app.post('/language', async (request, reply) => {
     const fields = fieldsOf(request);
     const language = fields.get('language');
     const here = fields.get('here') ?? '';
-    if (!isLanguage(language) || !HERE.test(here)) return sendError(reply, 400);
+    if (!isLanguage(language) || !RETURN_PATH.test(here)) return sendError(reply, 400);
     cookies.setLanguage(reply, language);
     const session = cookies.sessionOf(request, /^letter\/([^/]+)/.exec(here)?.[1] ?? null);
-    if (session !== null) await desk.setLanguage({ session, language });
+    if (session !== null) await backend.setLanguage({ session, language });
     return reply.redirect(`./${here}`, 303);
   });
 }
@@ -149,13 +153,13 @@ const TOKEN = /^[A-Za-z0-9_-]{1,4000}$/;
 const CODE_CHARS_MAX = 40;
 
 /** Places of this portal, never another host. */
-const HERE =
+const RETURN_PATH =
   /^(?:(?:answer|register)\/[A-Za-z0-9_-]{1,3000}|letter\/[A-Za-z0-9_-]{16}\/(?:reply|sent|earlier|password))$/;
 
 function invitation(
-  { opening, frame }: { opening: Known; frame: Frame },
+  { opening: linkState, frame }: { opening: Known; frame: Frame },
   problem: Parameters<typeof invitationPage>[2]['problem'],
 ): string {
-  const { charactersMin, sender } = opening;
+  const { charactersMin, sender } = linkState;
   return invitationPage(frame, sender, { charactersMin, problem, formToken: null });
 }

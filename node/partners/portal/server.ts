@@ -12,8 +12,8 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { BROWSER_CONNECTIONS, createPublicApp, serveAssets, UPLOAD_TIMEOUT_MS } from '../page-kit/app.ts';
 import { acceptForms, rejectCrossSitePosts, sendError, sendPage } from '../page-kit/http.ts';
 import { cookies } from './cookies.ts';
-import { deadEndPage } from './pages/sign-in-pages.ts';
-import { type Portal, type PortalParts, plainFrame } from './portal.ts';
+import { outcomePage } from './pages/sign-in-pages.ts';
+import { type Portal, type PortalDeps, plainFrame } from './portal.ts';
 import { serveLinks } from './serve-links.ts';
 import { serveReplies } from './serve-replies.ts';
 
@@ -23,10 +23,10 @@ const LINK_CHARS_MAX = 3000;
 
 /** Without a certificate it speaks plain HTTP. */
 export async function startPortalServer(
-  parts: PortalParts,
+  deps: PortalDeps,
   certificate: ServerCertificate | null = null,
 ): Promise<{ url: string; useCertificate(renewed: ServerCertificate): void; stop(): Promise<void> }> {
-  const { settings, log } = parts;
+  const { settings, log } = deps;
   const { address, port } = settings;
   const isTls = certificate !== null || settings.behindTls;
   const app = createPublicApp({
@@ -42,12 +42,12 @@ export async function startPortalServer(
   });
   guard(app, log);
   serveAssets(app);
-  const portal: Portal = { ...parts, cookies: cookies(isTls) };
+  const portal: Portal = { ...deps, cookies: cookies(isTls) };
   serveLinks(app, portal);
   serveReplies(app, portal);
 
   app.setNotFoundHandler((request, reply) =>
-    sendPage(reply, 404, deadEndPage(plainFrame(portal, request), 'unknown')),
+    sendPage(reply, 404, outcomePage(plainFrame(portal, request), 'unknown')),
   );
   const url = await app.listen({ host: address, port });
   return {

@@ -9,7 +9,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { deskClient } from './backend/client.ts';
+import { backendClient } from './backend/client.ts';
 import { startPortalServer } from './server.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
@@ -19,7 +19,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     }
   }
-  const desk = deskClient(layout.portalSocket);
+  const backend = backendClient(layout.portalSocket);
   const spool = await SpoolWriter.open({
     incoming: layout.portalIncoming,
     ready: layout.portalReady,
@@ -28,16 +28,16 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     freeBytesMin: settings.receive.freeBytesMin,
     onBroken: (error) => log.fatal({ error: error.message }, 'a sync failed: no answer is taken any more'),
   });
-  const parts = { settings: settings.portal, hostname: settings.hostname, desk, spool, log };
+  const deps = { settings: settings.portal, hostname: settings.hostname, backend, spool, log };
   const certificate = await listenerCertificate({ settings, layout, log }, 'portal');
-  const server = await startPortalServer(parts, certificate.first);
+  const server = await startPortalServer(deps, certificate.first);
   certificate.onNew(server.useCertificate);
   log.info({ url: server.url }, 'portal');
   return {
     async stop() {
       certificate.stop();
       await server.stop();
-      desk.close();
+      backend.close();
       await spool.close();
     },
   };

@@ -27,7 +27,7 @@ export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['
 }
 
 /** A server that was away for longer than any mail waits has to learn of a closed account, too. */
-const KNOWN_WITHIN_MS = 90 * 86_400_000;
+const RECORD_LIFETIME_MS = 90 * 86_400_000;
 
 interface Sending {
   readonly servers: readonly string[];
@@ -59,7 +59,7 @@ export async function queueForMailbox(
     const delivery = deliveryFor(server);
     const header: QueueHeader = {
       ...{ v: 1, spoolId, traceId: spoolId, createdAtMs: nowMs, zone: 'outside', kind: 'notice' },
-      expiresAtMs: nowMs + KNOWN_WITHIN_MS,
+      expiresAtMs: nowMs + RECORD_LIFETIME_MS,
       queueId: queueIdOf(spoolId, 0, [JSON.stringify(delivery), server, String(nowMs)]),
       envelope: {
         sender: null,

@@ -71,7 +71,7 @@ export function resetAccount(
   form: PasswordForm,
   by: CommandMeta,
 ): Promise<ShownPassword> {
-  return anew(ports, address, form, false, by);
+  return issuePassword(ports, address, form, false, by);
 }
 
 /** A closed account with the same key: what still lies in the mailbox can be read again. */
@@ -81,7 +81,7 @@ export function reopenAccount(
   form: PasswordForm,
   by: CommandMeta,
 ): Promise<ShownPassword> {
-  return anew(ports, address, form, true, by);
+  return issuePassword(ports, address, form, true, by);
 }
 
 type Changed = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly refusal: 'unknown' };
@@ -96,7 +96,7 @@ export function closeAccount(
 }
 
 /** For a partner who has lost telephone and recovery codes. The password stays. */
-export function removeSecondStep(
+export function removeTwoFactor(
   ports: Pick<ManagingPorts, 'ledger'>,
   address: string,
   by: CommandMeta,
@@ -123,15 +123,15 @@ async function change(
   return kind === 'done' ? { kind } : { kind, refusal: 'unknown' };
 }
 
-async function anew(
+async function issuePassword(
   ports: ManagingPorts,
   address: string,
   form: PasswordForm,
   reopen: boolean,
   by: CommandMeta,
 ): Promise<ShownPassword> {
-  const asked = { by: 'operator', spoolId: '', sender: '', reopen } as const;
-  const done = await resetPassword(ports, address, form, asked, by);
+  const options = { by: 'operator', spoolId: '', sender: '', reopen } as const;
+  const done = await resetPassword(ports, address, form, options, by);
   if (done.kind === 'refused') return done;
   const stream = webmailAccountStream(address);
   const password = await ports.keys.showWebmailPassword({ stream, version: done.account.password });

@@ -44,14 +44,14 @@ export function openAccount(
   return record(ledger, stream, meta, 'again', async (account, version) => {
     if (account.status === 'open') return null;
     const place = { stream, version, kind: ACCOUNT_OPENED };
-    const made = await keys.openWebmailAccount({ address, form, bits, place });
-    const { name, lock } = made;
+    const created = await keys.openWebmailAccount({ address, form, bits, place });
+    const { name, lock } = created;
     return {
       type: 'OpenWebmailAccount',
       ...{ address, name, lock, ...mail, at: meta.atMs },
-      publicKey: toBase64Url(made.publicKey),
-      key: recordSecret(made.key),
-      password: recordSecret(made.password),
+      publicKey: toBase64Url(created.publicKey),
+      key: recordSecret(created.key),
+      password: recordSecret(created.password),
     };
   });
 }
@@ -68,7 +68,7 @@ export async function resetPassword(
   { ledger, keys }: AccountPorts,
   address: string,
   { form, bits }: PasswordForm,
-  asked: {
+  options: {
     readonly by: 'operator' | 'sender';
     readonly spoolId: string;
     readonly sender: string;
@@ -77,7 +77,7 @@ export async function resetPassword(
   meta: CommandMeta,
 ): Promise<ResetPassword> {
   const stream = webmailAccountStream(address);
-  const { reopen, ...rest } = asked;
+  const { reopen, ...rest } = options;
   let refusal: 'unknown' | 'already-open' | null = null;
   const account = await record(ledger, stream, meta, 'once', async ({ status, opened }, next) => {
     if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
@@ -85,12 +85,12 @@ export async function resetPassword(
     if (refusal !== null) return null;
     // In front of it stands that it is opened again.
     const place = { stream, version: reopen ? next + 1 : next, kind: PASSWORD_RESET };
-    const made = await keys.resetWebmailPassword({ stream, opened, form, bits, place });
+    const created = await keys.resetWebmailPassword({ stream, opened, form, bits, place });
     return {
       type: reopen ? 'ReopenWebmailAccount' : 'ResetWebmailPassword',
       ...rest,
-      lock: made.lock,
-      password: recordSecret(made.password),
+      lock: created.lock,
+      password: recordSecret(created.password),
       at: meta.atMs,
     };
   });

@@ -4,7 +4,11 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type FoundLetter, letterDecider, letterStream } from '#domain/partners/webmail/message-status.ts';
+import {
+  messageStatusDecider,
+  messageStatusStream,
+  type RecallFinding,
+} from '#domain/partners/webmail/message-status.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -27,21 +31,21 @@ interface RecalledItem {
   readonly by: 'operator' | 'sender';
 }
 
-export interface RecalledLetter extends Omit<RecalledItem, 'item'> {
+export interface RecalledMessage extends Omit<RecalledItem, 'item'> {
   /** Its copy in the queue, as the trace names it. */
   readonly queueId: string;
 }
 
 /** `asked`: the servers have not all answered. `none`: this mail lies in no mailbox. Else how it ended before. */
-export type RecallAnswer = 'asked' | 'none' | FoundLetter;
+export type RecallResult = 'asked' | 'none' | RecallFinding;
 
 /** Rejects as the log does. The same letter again asks the servers again, and records nothing. */
-export async function recallLetter(
+export async function recallMessage(
   ports: RecallPorts,
-  { queueId, ...letter }: RecalledLetter,
+  { queueId, ...letter }: RecalledMessage,
   meta: CommandMeta,
-): Promise<RecallAnswer> {
-  const item = letterOfCopy(queueId);
+): Promise<RecallResult> {
+  const item = itemOfQueueId(queueId);
   return item === null ? 'none' : recallItem(ports, { ...letter, item }, meta);
 }
 
@@ -49,13 +53,13 @@ export async function recallItem(
   { ledger, models, layout, node }: RecallPorts,
   { item, recipient, sender, by }: RecalledItem,
   meta: CommandMeta,
-): Promise<RecallAnswer> {
+): Promise<RecallResult> {
   const account = models.webmail.account(recipient);
   const servers = models.webmail.servers().map(({ name }) => name);
   if (account.status !== 'open' || servers.length === 0) return 'none';
   const facts = { recipient: addressKey(recipient), sender, servers, by };
   const command = { type: 'TakeLetterBack', ...facts, at: meta.atMs } as const;
-  const done = await execute(ledger, letterDecider, letterStream(item), command, meta);
+  const done = await execute(ledger, messageStatusDecider, messageStatusStream(item), command, meta);
   const recall = done.kind === 'done' ? done.state.recall : null;
   if (!recall) return 'none';
   if (recall.end !== null) return recall.end;
@@ -75,7 +79,7 @@ export async function recallItem(
 }
 
 /** What the webmail servers call the letter of this copy; null: it is no copy of a mail. */
-function letterOfCopy(queueId: string): string | null {
+function itemOfQueueId(queueId: string): string | null {
   const [, letter] = /^(.+\.\d+)\.[0-9a-f]{12}(?:\.[^.]+)?$/.exec(queueId) ?? [];
   return letter === undefined ? null : `m.${letter}`;
 }

@@ -1,7 +1,7 @@
 /** Where a try-out runs on this machine, the webmail server is one for it, which nobody else can reach. */
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 
-export function besideTryOut(settings: Settings): Settings {
+export function withDemoWebmail(settings: Settings): Settings {
   if (settings.webmail || !settings.tryOut) return settings;
   return { ...settings, webmail: settingsSchema.parse({ webmail: { linkHost: '127.0.0.1' } }).webmail };
 }

@@ -9,29 +9,29 @@ import { permissionArguments } from '#node/platform/config/permission-arguments.
 import { serveChild } from '#node/platform/runtime/parent-calls.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
-import type { DoorCalls } from './front-end/front-end-calls.ts';
+import type { FrontEndCalls } from './front-end/front-end-calls.ts';
 
 const PROGRAM = fileURLToPath(new URL('./front-end/front-end-process.ts', import.meta.url));
-const AGAIN_MS = 1_000;
+const RESTART_DELAY_MS = 1_000;
 const POLL_MS = 5_000;
 /** Nobody has been signed in, or looked at a page, for so long. */
 const QUIET_MS = 15_000;
 /** On a server that is never quiet. */
-const OLDEST_MS = 3_600_000;
-const LAST_REQUESTS_MS = 600_000; // An upload over a slow line.
+const AGE_MAX_MS = 3_600_000;
+const DRAIN_TIMEOUT_MS = 600_000; // An upload over a slow line.
 
-export interface Door {
+export interface FrontEnd {
   /** For another certificate, too. */
   renew(): void;
   stop(): void;
 }
 
 /** Resolves when it serves. `isQuiet`: nobody is signed in. */
-export async function keepDoor(
+export async function superviseFrontEnd(
   { settings, layout, log }: ProcessContext,
-  calls: DoorCalls,
+  calls: FrontEndCalls,
   isQuiet: () => boolean,
-): Promise<Door> {
+): Promise<FrontEnd> {
   // Each process takes connections from the one socket by itself: this one reads no octet of a browser.
   cluster.schedulingPolicy = cluster.SCHED_NONE;
   const sockets = { read: [`${layout.webmailSessions}/*`], write: [`${layout.webmailSessions}/*`] };
@@ -65,11 +65,11 @@ export async function keepDoor(
     isUsed = false;
     /** Not only who signs in: an invitation has an address in it, and a form whose session has ended all that was written. */
     const visited =
-      <Asked, Said>(call: (asked: Asked) => Said) =>
-      (asked: Asked): Said => {
+      <Params, Result>(call: (params: Params) => Result) =>
+      (params: Params): Result => {
         isUsed = true;
         quietSinceMs = performance.now();
-        return call(asked);
+        return call(params);
       };
     const { begin, session, shared } = calls;
     const counted = { begin: visited(begin), session: visited(session), shared: visited(shared) };
@@ -80,38 +80,38 @@ export async function keepDoor(
       isOpen.reject(new Error('the process for browsers ended before it served'));
       if (stopping || worker !== current) return;
       log.warn({ code }, 'the process for browsers ended, starting it again');
-      setTimeout(openAgain, AGAIN_MS);
+      setTimeout(restart, RESTART_DELAY_MS);
     });
     worker.process.on('message', (message) => {
       if (message !== 'ready') return;
       // Also one that a process was to replace which did not get as far as this.
       for (const other of Object.values(cluster.workers ?? {}))
-        if (other && other !== worker && !other.exitedAfterDisconnect) leave(other);
+        if (other && other !== worker && !other.exitedAfterDisconnect) drain(other);
       isOpen.resolve();
     });
     return isOpen.promise;
   }
 
-  const openAgain = (): void => {
+  const restart = (): void => {
     open().catch((error: Error) => log.error({ error: error.message }, 'no page for partners'));
   };
 
-  function leave(worker: Worker): void {
+  function drain(worker: Worker): void {
     if (worker.isDead()) return;
     worker.disconnect();
-    const timer = setTimeout(() => worker.kill(), LAST_REQUESTS_MS);
+    const timer = setTimeout(() => worker.kill(), DRAIN_TIMEOUT_MS);
     worker.once('exit', () => clearTimeout(timer));
   }
 
   const timer = setInterval(() => {
     const now = performance.now();
     if (!isQuiet()) quietSinceMs = now;
-    if (isUsed && (now - quietSinceMs > QUIET_MS || now - startedAtMs > OLDEST_MS)) openAgain();
+    if (isUsed && (now - quietSinceMs > QUIET_MS || now - startedAtMs > AGE_MAX_MS)) restart();
   }, POLL_MS);
 
   await open();
   return {
-    renew: openAgain,
+    renew: restart,
     stop() {
       stopping = true;
       clearInterval(timer);

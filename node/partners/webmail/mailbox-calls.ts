@@ -2,36 +2,36 @@
 
 import { neverRead } from './note-writer.ts';
 import { type ListedSignIn, SESSION_MS_MAX, type SessionCalls } from './session/session-calls.ts';
-import type { Session, SessionParts } from './session-state.ts';
-import { isTakenBack, isUnread } from './store/mailbox-rows.ts';
-import { mergedOwner, NO_OWNER_ROW, type OwnerRow } from './store/owner-row.ts';
+import type { Session, SessionDeps } from './session-state.ts';
+import { isRecalled, isUnread } from './store/mailbox-rows.ts';
+import { mergeOwnerRows, NO_OWNER_ROW, type OwnerRow } from './store/owner-row.ts';
 
 /** What is said last counts, also where the clock of a server was ahead when the former was said. */
 const after = (formerMs = 0): number => Math.max(Date.now(), formerMs + 1);
 
 export function mailboxCalls(
-  { store, failed, writeNote, taker, isGatewayNear }: SessionParts,
+  { store, failed, writeNote, receiver, isGatewayConnected }: SessionDeps,
   session: Session,
   sessions: ReadonlyMap<string, Session>,
-  writer: Parameters<SessionParts['taker']>[0],
+  writer: Parameters<SessionDeps['receiver']>[0],
 ): Omit<SessionCalls, 'start'> {
   const { id: own, mailbox, network } = session;
 
-  async function keepOwner(change: Partial<OwnerRow>): Promise<void> {
+  async function updateOwner(change: Partial<OwnerRow>): Promise<void> {
     const row = await store.mailbox(mailbox);
     if (!row) return;
-    const owner = mergedOwner(row.owner, { ...NO_OWNER_ROW, ...change });
+    const owner = mergeOwnerRows(row.owner, { ...NO_OWNER_ROW, ...change });
     await store.mergeMailbox({ ...row, owner });
   }
 
   async function endSession({ id }: { readonly id: string }): Promise<void> {
     const found = (await store.mailbox(mailbox))?.owner?.signIns.find((one) => one.id === id);
-    if (found) await keepOwner({ signIns: [{ ...found, endedAtMs: Date.now() }] });
+    if (found) await updateOwner({ signIns: [{ ...found, endedAtMs: Date.now() }] });
     const here = sessions.get(id);
     if (here?.mailbox === mailbox && id !== own) here.process.kill();
   }
 
-  const tellChosen = (series: number, atMs: number): void =>
+  const notifyPasswordChosen = (series: number, atMs: number): void =>
     writeNote({ note: 'password-chosen', mailbox, atMs, series });
 
   const endOthers = (): void => {
@@ -42,17 +42,17 @@ export function mailboxCalls(
     endSession,
     // What is sealed to the gateways is nothing to the session, and half of the row.
     items: async () => (await store.items(mailbox)).map(({ about: _, ...row }) => row),
-    ...taker(writer),
+    ...receiver(writer),
     async mark({ name, what }) {
       const atMs = Date.now();
-      const isTold = what !== 'gone' && (await store.mailbox(mailbox))?.record.ofPdf !== true;
+      const notifies = what !== 'gone' && (await store.mailbox(mailbox))?.record.ofPdf !== true;
       let fault: unknown = null;
       const item = await store.changeItem(mailbox, name, (now) => {
-        if (now[`${what}AtMs`] !== undefined || isTakenBack(now)) return now;
+        if (now[`${what}AtMs`] !== undefined || isRecalled(now)) return now;
         const { about } = now;
         try {
           // Before the mark: after a crash it is said twice, and the gateways know that.
-          if (isTold) writeNote({ note: what, mailbox, item: name, atMs, ...(about && { about }) });
+          if (notifies) writeNote({ note: what, mailbox, item: name, atMs, ...(about && { about }) });
         } catch (error) {
           fault = error; // Of this letter, not of the store.
           return now;
@@ -60,7 +60,7 @@ export function mailboxCalls(
         return { ...now, [`${what}AtMs`]: atMs };
       });
       if (fault !== null) throw fault;
-      return item !== null && !isTakenBack(item);
+      return item !== null && !isRecalled(item);
     },
     async setNew({ name, is }) {
       const item = await store.item(mailbox, name);
@@ -72,28 +72,28 @@ export function mailboxCalls(
       session.chosenAtMs = atMs;
       await store.choose(mailbox, lock, atMs);
       const series = (await store.mailbox(mailbox))?.record.series;
-      if (series !== undefined) tellChosen(series, atMs);
+      if (series !== undefined) notifyPasswordChosen(series, atMs);
       endOthers();
     },
     async opened({ about }) {
       const atMs = Date.now();
       session.state = 'open';
       failed.succeeded(mailbox, atMs);
-      await keepOwner({ signIns: [{ id: own, server: store.id, atMs, about, endedAtMs: null }] });
+      await updateOwner({ signIns: [{ id: own, server: store.id, atMs, about, endedAtMs: null }] });
       const row = await store.mailbox(mailbox);
       // Said once more, as it was: had a crash kept it from the gateways, they would end the invitation, and the account with it.
-      if (row?.chosen) tellChosen(row.record.series, row.chosen.atMs);
+      if (row?.chosen) notifyPasswordChosen(row.record.series, row.chosen.atMs);
     },
     wrongCode: () => failed.count(mailbox, network, Date.now()),
     mailCode({ code, language }) {
       writeNote({ note: 'code', mailbox, code, language, atMs: Date.now() });
-      return isGatewayNear();
+      return isGatewayConnected();
     },
     async keepSecond({ sealed }) {
       const { record, owner } = (await store.mailbox(mailbox)) ?? {};
       const atMs = after(owner?.second?.atMs);
       const { afterRemoval } = session;
-      await keepOwner({ second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval } });
+      await updateOwner({ second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval } });
     },
     async signIns() {
       const rows = (await store.mailbox(mailbox))?.owner?.signIns ?? [];
@@ -106,7 +106,7 @@ export function mailboxCalls(
       if (!row) return;
       const atMs = Date.now();
       writeNote({ note: 'closed', mailbox, atMs }); // First: once it is closed here, nobody can say it again.
-      await keepOwner({ closedSeries: row.record.series, signIns: [] });
+      await updateOwner({ closedSeries: row.record.series, signIns: [] });
       for (const item of await store.items(mailbox)) {
         if (isUnread(item)) writeNote(neverRead(mailbox, item, atMs));
         await store.mergeItem(mailbox, { ...item, goneAtMs: atMs });

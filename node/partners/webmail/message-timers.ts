@@ -16,7 +16,7 @@ import { neverRead, type WriteNote } from './note-writer.ts';
 import {
   type ItemRow,
   isClosedByOwner,
-  isTakenBack,
+  isRecalled,
   isUnread,
   type MailboxRow,
 } from './store/mailbox-rows.ts';
@@ -26,7 +26,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 const POLL_MS = 1000;
 const CHANGES_MAX = 500;
 /** How long before its end a reader is told that a letter goes; a third of its time where that is less. */
-const ENDING_MS = 7 * DAY_MS;
+const EXPIRY_WARNING_MS = 7 * DAY_MS;
 /** Those that go soon after are told of in the same mail. */
 const TOGETHER_MS = 3 * DAY_MS;
 /** Letters whose time comes later are not kept in memory. None waits longer for its announcement. */
@@ -45,13 +45,13 @@ interface Known {
 
 type Store = Pick<MailboxStore, 'changes' | 'row' | 'items' | 'item' | 'mergeItem'>;
 
-export interface LetterClock {
+export interface MessageTimers {
   /** Does what is due. */
-  look(nowMs: number): Promise<void>;
+  tick(nowMs: number): Promise<void>;
 }
 
-export function letterClock(store: Store, writeNote: WriteNote): LetterClock {
-  const letters = new Map<string, Known>();
+export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers {
+  const messages = new Map<string, Known>();
   /** Mailboxes that their owners have closed, and since when that is known here. */
   const closed = new Map<string, number>();
   let number = 0;
@@ -62,23 +62,23 @@ export function letterClock(store: Store, writeNote: WriteNote): LetterClock {
   const closedAt = (mailbox: string, cameAtMs: number): number =>
     Math.max(closed.get(mailbox) ?? NEVER, cameAtMs) + CLOSED_MS;
 
-  function know(mailbox: string, row: ItemRow, nowMs: number): void {
+  function track(mailbox: string, row: ItemRow, nowMs: number): void {
     const key = `item/${mailbox}/${row.name}`;
-    const cameAtMs = letters.get(key)?.cameAtMs ?? nowMs;
+    const cameAtMs = messages.get(key)?.cameAtMs ?? nowMs;
     const dueAtMs = row.goneAtMs === undefined ? Math.min(dueAt(row), closedAt(mailbox, cameAtMs)) : NEVER;
-    if (dueAtMs > knownUntilMs) letters.delete(key);
+    if (dueAtMs > knownUntilMs) messages.delete(key);
     else {
-      letters.set(key, { mailbox, dueAtMs, cameAtMs });
+      messages.set(key, { mailbox, dueAtMs, cameAtMs });
       nextMs = Math.min(nextMs, dueAtMs);
     }
   }
 
-  async function knowMailbox(mailbox: string, row: MailboxRow, nowMs: number): Promise<void> {
+  async function trackMailbox(mailbox: string, row: MailboxRow, nowMs: number): Promise<void> {
     const isClosed = isClosedByOwner(row);
     if (isClosed === closed.has(mailbox)) return;
     if (isClosed) closed.set(mailbox, nowMs);
     else closed.delete(mailbox);
-    for (const item of await store.items(mailbox)) know(mailbox, item, nowMs);
+    for (const item of await store.items(mailbox)) track(mailbox, item, nowMs);
   }
 
   async function follow(nowMs: number): Promise<void> {
@@ -90,8 +90,8 @@ export function letterClock(store: Store, writeNote: WriteNote): LetterClock {
       const changes = await store.changes(number, CHANGES_MAX);
       for (const { key, row } of changes) {
         const [kind, mailbox = ''] = key.split('/');
-        if (kind === 'item') know(mailbox, row as ItemRow, nowMs);
-        else if (kind === 'mailbox') await knowMailbox(mailbox, row as MailboxRow, nowMs);
+        if (kind === 'item') track(mailbox, row as ItemRow, nowMs);
+        else if (kind === 'mailbox') await trackMailbox(mailbox, row as MailboxRow, nowMs);
       }
       number = changes.at(-1)?.number ?? number;
       if (changes.length < CHANGES_MAX) return;
@@ -101,7 +101,7 @@ export function letterClock(store: Store, writeNote: WriteNote): LetterClock {
   async function serve(mailbox: string, nowMs: number): Promise<void> {
     const row = (await store.row(`mailbox/${mailbox}`)) as MailboxRow | null;
     // Its reader has the letter in the PDF, and is told nothing.
-    const tell: WriteNote = row?.record.ofPdf ? () => {} : writeNote;
+    const notify: WriteNote = row?.record.ofPdf ? () => {} : writeNote;
     const rows = await store.items(mailbox);
     const mark = async (some: readonly ItemRow[], marks: Partial<ItemRow>): Promise<void> => {
       for (const row of some) await store.mergeItem(mailbox, { ...row, ...marks });
@@ -112,69 +112,69 @@ export function letterClock(store: Store, writeNote: WriteNote): LetterClock {
       atMs: nowMs,
       ...(about && { about }),
     });
-    const cameAt = ({ name }: ItemRow): number => letters.get(`item/${mailbox}/${name}`)?.cameAtMs ?? nowMs;
+    const cameAt = ({ name }: ItemRow): number => messages.get(`item/${mailbox}/${name}`)?.cameAtMs ?? nowMs;
     const over = rows.filter((row) => endOf(row) <= nowMs || closedAt(mailbox, cameAt(row)) <= nowMs);
-    for (const row of over) if (isUnread(row)) tell(neverRead(mailbox, row, nowMs));
+    for (const row of over) if (isUnread(row)) notify(neverRead(mailbox, row, nowMs));
     await mark(over, { goneAtMs: nowMs });
     const unread = rows.filter((row) => isUnread(row) && !over.includes(row));
 
     const waiting = unread.filter((row) => announcedAt(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
     if (waiting[0]) {
-      tell({ note: 'waiting', ...noteOn(waiting[0]), cameAtMs: Math.max(...waiting.map(cameAt)) });
+      notify({ note: 'waiting', ...noteOn(waiting[0]), cameAtMs: Math.max(...waiting.map(cameAt)) });
       await mark(waiting, { waitingToldAtMs: nowMs });
     }
 
     const [first] = unread.filter((row) => endingAt(row) <= nowMs).sort((a, b) => endOf(a) - endOf(b));
     if (first) {
-      tell({ note: 'ending', ...noteOn(first), endsAtMs: endOf(first) });
-      const told = unread.filter(
+      notify({ note: 'ending', ...noteOn(first), endsAtMs: endOf(first) });
+      const warned = unread.filter(
         (row) => row.endingToldAtMs === undefined && endingAt(row) <= nowMs + TOGETHER_MS,
       );
-      await mark(told, { endingToldAtMs: nowMs });
+      await mark(warned, { endingToldAtMs: nowMs });
     }
   }
 
   /** No reader has it among the letters any more. */
-  async function endTakenBack(mailbox: string, key: string, nowMs: number): Promise<void> {
+  async function expireRecalled(mailbox: string, key: string, nowMs: number): Promise<void> {
     const row = await store.item(mailbox, key.split('/').slice(2).join('/'));
-    if (row && isTakenBack(row) && row.goneAtMs === undefined && dueAt(row) <= nowMs)
+    if (row && isRecalled(row) && row.goneAtMs === undefined && dueAt(row) <= nowMs)
       await store.mergeItem(mailbox, { ...row, goneAtMs: nowMs });
   }
 
   return {
-    async look(nowMs) {
+    async tick(nowMs) {
       await follow(nowMs);
       if (nowMs < nextMs) return;
-      const due = [...letters].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
+      const due = [...messages].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
       const mailboxes = [...new Set(due.map(([, known]) => known.mailbox))];
       await runAll([
         ...mailboxes.map((mailbox) => () => serve(mailbox, nowMs)),
         ...due.map(
           ([key, { mailbox }]) =>
             () =>
-              endTakenBack(mailbox, key, nowMs),
+              expireRecalled(mailbox, key, nowMs),
         ),
       ]);
       await follow(nowMs);
       nextMs = NEVER;
-      for (const { dueAtMs } of letters.values()) nextMs = Math.min(nextMs, dueAtMs);
+      for (const { dueAtMs } of messages.values()) nextMs = Math.min(nextMs, dueAtMs);
     },
   };
 }
 
 /** `now`: null while it is not known. Gives the function that stops it. */
-export function keepLetterClock(
+export function startMessageTimers(
   store: Store,
   writeNote: WriteNote,
   now: () => number | null,
   log: Log,
 ): () => Promise<void> {
-  const clock = letterClock(store, writeNote);
+  const clock = messageTimers(store, writeNote);
   return poll(
     POLL_MS,
     async () => {
       const nowMs = now();
-      if (nowMs !== null) await clock.look(nowMs);
+      if (nowMs !== null) await clock.tick(nowMs);
     },
     (error) => log.error({ error: error.message }, 'letters whose time has come'),
   );
@@ -186,11 +186,13 @@ const announcedAt = ({ announceAtMs, waitingToldAtMs }: ItemRow): number =>
   waitingToldAtMs === undefined ? (announceAtMs ?? NEVER) : NEVER;
 
 const endingAt = (row: ItemRow): number =>
-  row.endingToldAtMs === undefined ? endOf(row) - Math.min(ENDING_MS, (endOf(row) - row.atMs) / 3) : NEVER;
+  row.endingToldAtMs === undefined
+    ? endOf(row) - Math.min(EXPIRY_WARNING_MS, (endOf(row) - row.atMs) / 3)
+    : NEVER;
 
 /** When there is something to do with it next. */
 function dueAt(row: ItemRow): number {
   if (row.goneAtMs !== undefined) return NEVER;
-  if (isTakenBack(row)) return Math.min(endOf(row), (row.recalledAtMs ?? 0) + RECALL_MS);
+  if (isRecalled(row)) return Math.min(endOf(row), (row.recalledAtMs ?? 0) + RECALL_MS);
   return isUnread(row) ? Math.min(endOf(row), announcedAt(row), endingAt(row)) : endOf(row);
 }

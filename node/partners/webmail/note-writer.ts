@@ -7,7 +7,7 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Note, NoteHeader } from './protocol/notes.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
 import type { ItemRow } from './store/mailbox-rows.ts';
-import type { PostBox } from './store/outbox.ts';
+import type { Outbox } from './store/outbox.ts';
 
 export type WriteNote = (note: Note) => void;
 
@@ -18,7 +18,7 @@ export const neverRead = (mailbox: string, { name, about }: ItemRow, atMs: numbe
 });
 
 /** `folder`: of drafts, on the same file system as the posts. */
-export function noteWriter(folder: string, posts: PostBox, shared: () => SharedSettings | null): WriteNote {
+export function noteWriter(folder: string, posts: Outbox, shared: () => SharedSettings | null): WriteNote {
   return (note) => {
     const key = shared()?.spoolKey;
     if (key === undefined) return; // No gateway, no mailbox.

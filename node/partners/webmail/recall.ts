@@ -1,13 +1,13 @@
 /** A letter that its sender takes back: nobody sees it from now on, unless it was read. The gateways are told how it was. */
-import type { FoundLetter } from '#domain/partners/webmail/message-status.ts';
-import type { TakeBack } from './link/link-server.ts';
+import type { RecallFinding } from '#domain/partners/webmail/message-status.ts';
+import type { RecallMessage } from './link/link-server.ts';
 import type { WriteNote } from './note-writer.ts';
 import type { MailboxStore } from './store/mailbox-store.ts';
 
-export function letterTaker(
+export function messageRecaller(
   store: Pick<MailboxStore, 'changeItem' | 'mergeItem'>,
   writeNote: WriteNote,
-): TakeBack {
+): RecallMessage {
   return async (mailbox, { name, server }) => {
     const atMs = Date.now();
     const mark = { recalledAtMs: atMs };
@@ -19,7 +19,7 @@ export function letterTaker(
       row = { name, version: 1, atMs, expiresAtMs: null, sizeBytes: 0, ...mark, goneAtMs: atMs };
       await store.mergeItem(mailbox, row);
     }
-    const found: FoundLetter =
+    const found: RecallFinding =
       row.readAtMs !== undefined ? 'read' : row.recalledAtMs !== undefined ? 'unread' : 'gone';
     const { about } = row;
     writeNote({ note: 'recalled', mailbox, item: name, atMs, server, found, ...(about && { about }) });

@@ -38,7 +38,7 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
   const id = randomBytes(8).toString('hex');
   const own = join(layout.webmailSessions, id);
   const socket = join(own, 's');
-  const letters = join(own, 'letters');
+  const messages = join(own, 'letters');
   const written = join(layout.webmailWritten, id);
   const rights = permissionArguments(settings, { read: [], write: [], folders: [own, written], present: [] });
   const child = spawn(process.execPath, [...HEAP, ...rights, PROGRAM], {
@@ -66,9 +66,9 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
     written,
     begin(start, folder, calls) {
       mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-      symlinkSync(folder, letters);
+      symlinkSync(folder, messages);
       Object.assign(served, calls);
-      begun.resolve({ ...start, id, socket, written, folder: letters });
+      begun.resolve({ ...start, id, socket, written, folder: messages });
       return isReady(child);
     },
   };
@@ -82,14 +82,14 @@ function isReady(child: ChildProcess): Promise<void> {
     }, READY_MS);
     const end = (): void => {
       clearTimeout(timer);
-      child.off('message', look);
+      child.off('message', onMessage);
     };
-    const look = (message: unknown): void => {
+    const onMessage = (message: unknown): void => {
       if (message !== 'ready') return;
       end();
       resolve();
     };
-    child.on('message', look);
+    child.on('message', onMessage);
     child.once('exit', () => {
       end();
       reject(new Error('a session ended before it began'));

@@ -1,7 +1,7 @@
 /** A session as the webmail server knows it, and what serving one takes. */
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import type { writtenTaker } from './compose/submissions.ts';
-import type { BegunSession } from './front-end/front-end-calls.ts';
+import type { submissionReceiver } from './compose/submissions.ts';
+import type { SessionHandle } from './front-end/front-end-calls.ts';
 import type { WriteNote } from './note-writer.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
 import type { SessionChild } from './session-child.ts';
@@ -12,7 +12,7 @@ export interface Session {
   readonly id: string;
   readonly mailbox: string;
   readonly network: string;
-  readonly begun: BegunSession;
+  readonly begun: SessionHandle;
   readonly process: SessionChild['child'];
   /** Of the password that it was opened with. */
   series: number;
@@ -25,15 +25,15 @@ export interface Session {
   browser: string;
 }
 
-export interface SessionParts {
+export interface SessionDeps {
   readonly context: ProcessContext;
   readonly store: MailboxStore;
   readonly failed: FailedSignIns;
   readonly shared: () => SharedSettings | null;
   readonly writeNote: WriteNote;
-  readonly taker: ReturnType<typeof writtenTaker>;
+  readonly receiver: ReturnType<typeof submissionReceiver>;
   /** A gateway has been here lately. */
-  readonly isGatewayNear: () => boolean;
+  readonly isGatewayConnected: () => boolean;
   /** How far the clock of this machine is behind that of the gateways; 0 while it is not known. */
   readonly clockLateMs: () => number;
 }

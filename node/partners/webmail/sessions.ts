@@ -8,10 +8,10 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import type { BegunSession, DoorCalls } from './front-end/front-end-calls.ts';
+import type { FrontEndCalls, SessionHandle } from './front-end/front-end-calls.ts';
 import { mailboxCalls } from './mailbox-calls.ts';
 import { type SessionChild, startSessionChild } from './session-child.ts';
-import type { Session, SessionParts } from './session-state.ts';
+import type { Session, SessionDeps } from './session-state.ts';
 import { isClosedByOwner, type MailboxRow } from './store/mailbox-rows.ts';
 import { secondFactorOf } from './store/owner-row.ts';
 
@@ -20,10 +20,10 @@ const CHECKS_MAX = 6;
 const CHECK_WAIT_MS = 8_000;
 const CHECK_POLL_MS = 50;
 /** Of one partner: the oldest gives way. */
-const OF_ONE_MAX = 8;
+const PER_MAILBOX_MAX = 8;
 const POLL_MS = 2_000;
 
-export interface Sessions extends Pick<DoorCalls, 'begin' | 'session' | 'entered' | 'language'> {
+export interface Sessions extends Pick<FrontEndCalls, 'begin' | 'session' | 'entered' | 'language'> {
   /** Nobody is signed in, or about to be. */
   isQuiet(): boolean;
   /** Ends them all. */
@@ -32,8 +32,8 @@ export interface Sessions extends Pick<DoorCalls, 'begin' | 'session' | 'entered
 
 const chosenAtOf = (row: MailboxRow | null): number => row?.chosen?.atMs ?? 0;
 
-export function sessionsOf(parts: SessionParts): Sessions {
-  const { context, store, failed, shared, writeNote } = parts;
+export function startSessions(deps: SessionDeps): Sessions {
+  const { context, store, failed, shared, writeNote } = deps;
   const { settings, layout, log } = context;
   const sessions = new Map<string, Session>();
   const sessionsMax = settings.webmail?.sessionsMax ?? 0;
@@ -53,7 +53,7 @@ export function sessionsOf(parts: SessionParts): Sessions {
     return taken;
   }
 
-  async function isTurn(): Promise<boolean> {
+  async function waitForSlot(): Promise<boolean> {
     const checks = (): number => [...sessions.values()].filter(({ state }) => state === 'checking').length;
     for (let waitedMs = 0; waitedMs < CHECK_WAIT_MS; waitedMs += CHECK_POLL_MS) {
       if (checks() < CHECKS_MAX) return true;
@@ -63,7 +63,7 @@ export function sessionsOf(parts: SessionParts): Sessions {
   }
 
   /** What was done on another server, or inside: another password, no second step, an end of the session or of the account. */
-  async function look(): Promise<void> {
+  async function endRevokedSessions(): Promise<void> {
     for (const session of sessions.values()) {
       const row = await store.mailbox(session.mailbox);
       if (session.state === 'checking' || !row) continue;
@@ -76,7 +76,9 @@ export function sessionsOf(parts: SessionParts): Sessions {
     }
   }
   const timer = setInterval(() => {
-    look().catch((error: Error) => log.error({ error: error.message }, 'sessions not looked at'));
+    endRevokedSessions().catch((error: Error) =>
+      log.error({ error: error.message }, 'sessions not looked at'),
+    );
   }, POLL_MS);
 
   return {
@@ -84,21 +86,21 @@ export function sessionsOf(parts: SessionParts): Sessions {
       const now = shared();
       if (!now) return { kind: 'notReady' };
       // Nobody is locked out for having come at a busy hour.
-      if (sessions.size >= sessionsMax || !(await isTurn())) return { kind: 'busy' };
+      if (sessions.size >= sessionsMax || !(await waitForSlot())) return { kind: 'busy' };
       const waitMs = failed.attempt(mailbox, network, Date.now());
       if (waitMs > 0) return { kind: 'wait', waitMs };
       const row = await store.mailbox(mailbox);
       const isClosed = row !== null && (row.record.isClosed || isClosedByOwner(row));
       const { id, child, socket, written, begin } = takeSpare();
       const key = randomBytes(32).toString('base64url');
-      const begun: BegunSession = { kind: 'begun', id, socket, key };
+      const begun: SessionHandle = { kind: 'begun', id, socket, key };
       const session: Session = {
         ...{ id, mailbox, network, begun, process: child, state: 'checking', browser: '' },
         ...{ series: row?.record.series ?? 0, chosenAtMs: chosenAtOf(row) },
         afterRemoval: row?.record.secondRemoved ?? 0,
       };
       sessions.set(id, session);
-      const calls = mailboxCalls(parts, session, sessions, {
+      const calls = mailboxCalls(deps, session, sessions, {
         mailbox,
         folder: written,
         keepDays: now.keepDays,
@@ -119,7 +121,7 @@ export function sessionsOf(parts: SessionParts): Sessions {
           publicKey: row?.record.publicKey ?? '',
           second: row ? secondFactorOf(row.owner, row.record.publicKey) : null,
           shared: now,
-          clockLateMs: parts.clockLateMs(),
+          clockLateMs: deps.clockLateMs(),
         },
         store.folderOf(mailbox),
         calls,
@@ -141,7 +143,7 @@ export function sessionsOf(parts: SessionParts): Sessions {
       session.browser = browser;
       if (session.state === 'checking') session.state = 'entered';
       const own = [...sessions.values()].filter(({ mailbox }) => mailbox === session.mailbox);
-      for (const { process } of own.slice(0, -OF_ONE_MAX)) process.kill();
+      for (const { process } of own.slice(0, -PER_MAILBOX_MAX)) process.kill();
     },
     language({ id, language }) {
       const { mailbox } = sessions.get(id) ?? {};

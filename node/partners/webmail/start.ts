@@ -10,28 +10,28 @@ import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { writtenTaker } from './compose/submissions.ts';
-import { besideTryOut } from './demo-settings.ts';
-import { keepDoor } from './front-end-supervisor.ts';
+import { submissionReceiver } from './compose/submissions.ts';
+import { withDemoWebmail } from './demo-settings.ts';
+import { superviseFrontEnd } from './front-end-supervisor.ts';
 import { startLinkServer } from './link/link-server.ts';
 import { newToken, openPairing, ownIdentity } from './link/pairing.ts';
-import { keepLetterClock } from './message-timers.ts';
+import { startMessageTimers } from './message-timers.ts';
 import { neverRead, noteWriter } from './note-writer.ts';
 import { gatewayTime } from './protocol/gateway-time.ts';
 import { type SharedSettings, sharedSettingsSchema } from './protocol/shared-settings.ts';
-import { letterTaker } from './recall.ts';
-import { sessionsOf } from './sessions.ts';
+import { messageRecaller } from './recall.ts';
+import { startSessions } from './sessions.ts';
 import { failedSignIns } from './store/failed-sign-ins.ts';
 import { MailboxStore } from './store/mailbox-store.ts';
-import { openPostBox } from './store/outbox.ts';
+import { openOutbox } from './store/outbox.ts';
 import { RowsDamaged } from './store/row-store.ts';
 import { startSweep } from './store/sweep.ts';
 
-const GATEWAY_NEAR_MS = 15_000;
+const GATEWAY_TIMEOUT_MS = 15_000;
 const KEEP_DAYS = 90; // Before the gateways have said another number.
 
 export const start: StartProcess = async (given) => {
-  const context = { ...given, settings: besideTryOut(given.settings) };
+  const context = { ...given, settings: withDemoWebmail(given.settings) };
   const { settings, layout, log } = context;
   const own = settings.webmail;
   if (!own)
@@ -42,14 +42,14 @@ export const start: StartProcess = async (given) => {
     console.log(`A try-out: for this machine only, http://${own.address}:${own.port}/`);
   const folder = layout.webmail;
   const store = await openedStore(folder, own.freeBytesMin);
-  const posts = openPostBox(join(folder, 'posts'));
+  const posts = openOutbox(join(folder, 'posts'));
   const pairing = openPairing(folder, Date.now);
   const identity = await ownIdentity(folder, settings.hostname, Date.now());
   const sharedPath = join(folder, 'settings.json');
   const known = readTextIfExists(sharedPath);
   let shared: SharedSettings | null = known ? sharedSettingsSchema.parse(JSON.parse(known)) : null;
   const writeNote = noteWriter(join(folder, 'incoming'), posts, () => shared);
-  store.onUnreadable = (mailbox, letter) => writeNote(neverRead(mailbox, letter, Date.now()));
+  store.onUnreadable = (mailbox, message) => writeNote(neverRead(mailbox, message, Date.now()));
   const time = gatewayTime();
   const keepMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
   const sweep = startSweep({ store, nowMs: time.now, keepMs, log });
@@ -64,25 +64,25 @@ export const start: StartProcess = async (given) => {
   const link = await startLinkServer({
     pageEndsAtMs: () => current && new X509Certificate(current.cert).validToDate.getTime(),
     ...{ identity, pairing, store, failed, posts: { ...posts, list }, sweep, log, time },
-    ...{ freeBytesMin: own.freeBytesMin, takeBack: letterTaker(store, writeNote) },
+    ...{ freeBytesMin: own.freeBytesMin, recall: messageRecaller(store, writeNote) },
     address: own.linkAddress,
     port: own.linkPort,
-    onSettings(told) {
-      writeDurable(sharedPath, JSON.stringify(told));
-      shared = told;
+    onSettings(received) {
+      writeDurable(sharedPath, JSON.stringify(received));
+      shared = received;
     },
   });
-  const stopClock = keepLetterClock(store, writeNote, time.now, log);
-  const taker = writtenTaker({
+  const stopTimers = startMessageTimers(store, writeNote, time.now, log);
+  const receiver = submissionReceiver({
     ...{ store, posts, scratch: join(folder, 'incoming'), freeBytesMin: own.freeBytesMin, log },
   });
-  const isGatewayNear = (): boolean => performance.now() - gatewayAtMs < GATEWAY_NEAR_MS;
-  const sessions = sessionsOf({
-    ...{ context, store, failed, writeNote, taker, isGatewayNear },
+  const isGatewayConnected = (): boolean => performance.now() - gatewayAtMs < GATEWAY_TIMEOUT_MS;
+  const sessions = startSessions({
+    ...{ context, store, failed, writeNote, receiver, isGatewayConnected },
     shared: () => shared,
     clockLateMs: () => (time.now() ?? Date.now()) - Date.now(),
   });
-  const door = await keepDoor(
+  const frontEnd = await superviseFrontEnd(
     context,
     {
       start: () => ({
@@ -102,7 +102,7 @@ export const start: StartProcess = async (given) => {
   );
   certificate.onNew((renewed) => {
     current = renewed;
-    door.renew();
+    frontEnd.renew();
   });
 
   if (!pairing.hasOwner) {
@@ -117,11 +117,11 @@ export const start: StartProcess = async (given) => {
   return {
     async stop() {
       certificate.stop();
-      door.stop();
+      frontEnd.stop();
       sessions.stop();
       failed.close();
       await link.stop();
-      await stopClock();
+      await stopTimers();
       await sweep.stop();
       await store.close();
     },

@@ -9,8 +9,8 @@
 import { renameSync, rmSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
-import type { WrittenHeader } from '#domain/partners/webmail/submission.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
+import type { SubmissionHeader } from '#domain/partners/webmail/submission.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { endOfTick } from '#node/platform/runtime/batch.ts';
 import type { FolderSync } from './folder-sync.ts';
@@ -27,7 +27,7 @@ import { writeSynced } from './synced-file.ts';
 export type WhileSpooling = (sizeBytes: number, bytes: Uint8Array | null) => Promise<void>;
 
 /** In front of the mail: of the spool, or of webmail, which seals in the same way. */
-export type SealedHeader = SpoolHeader | LetterHeader | WrittenHeader;
+export type SealedHeader = SpoolHeader | MessageHeader | SubmissionHeader;
 
 /** Up to here a mail is sealed and written at once. With 500 connections at most 128 MB, usually some KB each. */
 export const MEMORY_BYTES_MAX = 256 * 1024;

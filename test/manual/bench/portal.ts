@@ -2,16 +2,16 @@
  * P25 of the portal: its largest page with all that it loads, compressed, and how soon the largest piece of it is painted,
  * in Debian's Chromium on this machine.
  */
-import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
+import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import { testBrowser } from '../../support/e2e/browser.ts';
 import { demoPortal, LETTER, look, valid } from '../../support/node/partners/portal/demo-portal.ts';
 import type { BenchRow } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 
-const desk: PortalDesk = {
+const desk: PortalBackend = {
   open: async () => ({
     kind: 'reply',
-    look,
+    branding: look,
     language: 'en',
     sender: valid.sender,
     charactersMin: 12,

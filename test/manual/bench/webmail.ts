@@ -14,7 +14,7 @@ import { serverLine } from '#node/mail/send/webmail/server-client.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
-import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { freePort } from '../../support/free-port.ts';
@@ -66,7 +66,7 @@ async function paired(server: ChildProcess): Promise<WebmailWay> {
     READY_MS,
     () => output,
   );
-  const token = readToken(/SGW1\.\S+/.exec(output)?.[0] ?? '');
+  const token = parsePairingToken(/SGW1\.\S+/.exec(output)?.[0] ?? '');
   if (!token) throw new Error('no token');
   const { certificate, key } = await makeTlsIdentity('bench', Date.now());
   const way = { name: 'bench', ...token, identity: { certificate, key } };

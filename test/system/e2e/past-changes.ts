@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import type { PublicKey } from 'openpgp';
 import type { AdminClient } from '#node/admin/cli/admin-client.ts';
-import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import type { TryOut } from '../../support/e2e/try-out-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -119,7 +119,12 @@ export async function changeEverything(hands: Hands, { certificate, laterKey }: 
 async function changeSettings(hands: Hands, certificate: string): Promise<void> {
   const { now, port } = hands;
   const inAWeek = new Date(Date.now() + 7 * DAY_MS).toISOString().slice(0, 10);
-  const token = writeToken({ host: '127.0.0.1', port, fingerprint: 'a'.repeat(64), secret: 'A'.repeat(43) });
+  const token = formatPairingToken({
+    host: '127.0.0.1',
+    port,
+    fingerprint: 'a'.repeat(64),
+    secret: 'A'.repeat(43),
+  });
   await runAll(hands, [
     'organisations add town',
     'domains add town.example --organisation town',

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import type { BrowserContext, Page } from 'playwright-core';
-import type { PortalDesk, SessionView, Submission } from '#node/partners/portal/backend/port.ts';
+import type { PortalBackend, SessionView, Submission } from '#node/partners/portal/backend/port.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { type DemoPortal, demoPortal, look, valid } from '../../support/node/partners/portal/demo-portal.ts';
 
@@ -30,10 +30,10 @@ function signIn(letter: string, name: string): void {
   sessions.set(name, view);
 }
 
-const desk: PortalDesk = {
+const desk: PortalBackend = {
   open: async () => ({
     kind: 'reply',
-    look,
+    branding: look,
     language: 'en',
     sender: '',
     charactersMin: 12,

@@ -12,11 +12,11 @@ import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import type {
-  Opening,
-  PortalDesk,
-  Registered,
+  LinkState,
+  PasswordResult,
+  PortalBackend,
   SessionView,
-  SignedIn,
+  SignInResult,
 } from '#node/partners/portal/backend/port.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
@@ -32,21 +32,21 @@ const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const NARROW = { width: 320, height: 700 };
 const GZIP_BYTES_MAX = 150 * 1024;
 
-const reply: Opening = {
+const reply: LinkState = {
   kind: 'reply',
-  look,
+  branding: look,
   language: 'en',
   sender: 'doctor@clinic.example',
   charactersMin: 12,
   chosenAtMs: null,
 };
-const invitation: Opening = { ...reply, kind: 'invitation' };
-let opened: Opening = reply;
-let signedIn: SignedIn = { kind: 'wrong' };
-let registered: Registered = { kind: 'registered' };
+const invitation: LinkState = { ...reply, kind: 'invitation' };
+let opened: LinkState = reply;
+let signedIn: SignInResult = { kind: 'wrong' };
+let registered: PasswordResult = { kind: 'registered' };
 let view: SessionView = { ...valid, language: 'en' };
 
-const desk: PortalDesk = {
+const desk: PortalBackend = {
   open: async () => opened,
   signIn: async () => signedIn,
   confirm: async () => signedIn,
@@ -79,7 +79,7 @@ async function session(value: string): Promise<void> {
   await browser.context.addCookies([{ name: `sealgate-portal-${LETTER}`, value, url: portal.url }]);
 }
 
-async function choosePassword(path: string, result: Registered): Promise<void> {
+async function choosePassword(path: string, result: PasswordResult): Promise<void> {
   registered = result;
   if (path !== 'password') opened = invitation;
   await go(path);
@@ -88,7 +88,7 @@ async function choosePassword(path: string, result: Registered): Promise<void> {
   await page.locator('main button[type=submit]').first().click();
 }
 
-async function signIn(result: SignedIn): Promise<void> {
+async function signIn(result: SignInResult): Promise<void> {
   signedIn = result;
   await go('answer/link');
   await page.getByLabel('Password').fill('x');
@@ -123,7 +123,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'expired',
     async open() {
-      opened = { kind: 'expired', look, language: 'en' };
+      opened = { kind: 'expired', branding: look, language: 'en' };
       await go('answer/link');
     },
     shows: 'has expired',

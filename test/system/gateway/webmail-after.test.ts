@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { recallLetter } from '#node/partners/webmail-accounts/recall-message.ts';
+import { recallMessage } from '#node/partners/webmail-accounts/recall-message.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -92,11 +92,11 @@ describe('what comes after a letter', () => {
     const id = await stage.send({ to: [mia], subject: 'The wrong file' });
     await inMailbox('The wrong file');
     const link = linkIn(await stage.gateway.arrival(mia, (mail) => !earlier.includes(mail)));
-    const recall = (letter: string): ReturnType<typeof recallLetter> => {
+    const recall = (letter: string): ReturnType<typeof recallMessage> => {
       const queueId = `${letter.replace('/letters/m.', '')}.0123456789ab`;
       const asked = { queueId, recipient: mia, sender: alice, by: 'operator' } as const;
       const meta = { requestId: `test ${letter}`, actor: 'operator/admin', reason: 'test', atMs: Date.now() };
-      return recallLetter({ ledger, models, layout, node: 'test-gateway' }, asked, meta);
+      return recallMessage({ ledger, models, layout, node: 'test-gateway' }, asked, meta);
     };
     try {
       assert.equal(await recall(link), 'asked');

@@ -1,7 +1,7 @@
 /** PDF mail: the rows after a history. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type PdfPairEvent, passwordInForce } from '#domain/partners/pdf/pdf-pair.ts';
+import { currentPassword, type PdfPairEvent } from '#domain/partners/pdf/pdf-pair.ts';
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { PdfProjection } from '#projections/pdf.ts';
@@ -32,7 +32,7 @@ describe('the passwords of pairs', () => {
   it('are found by any spelling, and hold no secret', () => {
     const rows = rowsAfter({ pdfPair: `${alice}/${bob}`, event: passwordSet(alice) });
     const pair = rows.pair('Alice@example.org', 'BOB@partner.example');
-    assert.equal(passwordInForce(pair, 20)?.version, 1);
+    assert.equal(currentPassword(pair, 20)?.version, 1);
     assert.equal(rows.pair(bob, alice).version, 0);
     assert.doesNotMatch(JSON.stringify([...rows.pairs()]), /bm9uY2U|Y2lwaGVy/);
   });

@@ -7,8 +7,8 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { carrierText } from '#domain/partners/pdf/carrier-mail.ts';
-import { dateInWords, dayInWords, inWords } from '#domain/partners/pdf/date-format.ts';
-import { templateInUse } from '#domain/partners/pdf/effective-template.ts';
+import { formatDateField, formatDateTime, formatDay } from '#domain/partners/pdf/date-format.ts';
+import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
@@ -173,14 +173,14 @@ export function templatePreview(given: PreviewRequest, nowMs: number): TemplateP
     case 'notice': {
       const password = { kind: 'told', text: SAMPLE_PASSWORD, isRenewed: false } as const;
       const recipients = [{ address: PARTNER, outcome: { kind: 'pdf', password } as const }];
-      const writtenAt = inWords(nowMs, language);
+      const writtenAt = formatDateTime(nowMs, language);
       const subject = PDF_LABELS[language].subject;
       const notice = senderNotice({ language, subject, writtenAt, recipients, stated: null });
       return { kind: 'text', subject: notice.subject, text: notice.text };
     }
     case 'invitation': {
       const t = noticeTexts(language);
-      const until = dayInWords(nowMs + 14 * DAY_MS, language);
+      const until = formatDay(nowMs + 14 * DAY_MS, language);
       const link = `https://portal.${request.domain}/register/…`;
       return {
         kind: 'text',
@@ -197,7 +197,7 @@ function pictureOf(
   sender: string,
   nowMs: number,
 ): string {
-  const template = templateInUse(record, language, domain);
+  const template = effectiveTemplate(record, language, domain);
   const format = PAGE_FORMATS[template.page];
   const labels = PDF_LABELS[language];
   const date = new Date(nowMs).toUTCString();
@@ -219,8 +219,8 @@ function pictureOf(
       sender,
       recipient: PARTNER,
       subject: labels.subject,
-      date: dateInWords(date, language),
-      until: dayInWords(nowMs + 180 * DAY_MS, language),
+      date: formatDateField(date, language),
+      until: formatDay(nowMs + 180 * DAY_MS, language),
     },
   };
   if (sheet === 'cover')

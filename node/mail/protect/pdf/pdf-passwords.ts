@@ -12,14 +12,7 @@ import {
   pdfInvitationDecider,
   pdfInvitationStream,
 } from '#domain/partners/pdf/pdf-invitation.ts';
-import {
-  type PdfPassword,
-  passwordInForce,
-  pdfPairDecider,
-  pdfPairStream,
-} from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
-import { answerAddress, registerAddress, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -31,6 +24,13 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { PdfOnline, PdfPasswordAnswer, PdfPasswordQuestion } from '../pipeline/contracts/requests.ts';
+import {
+  currentPassword,
+  type PdfPassword,
+  pdfPairDecider,
+  pdfPairStream,
+} from '#domain/partners/pdf/pdf-pair.ts';
+import { registrationUrl, replyUrl, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 
 /** Finds or makes the password of a PDF. */
 export type AnswerPdfPassword = (question: PdfPasswordQuestion) => Promise<PdfPasswordAnswer>;
@@ -159,7 +159,7 @@ async function findPassword(
   question: PdfPasswordQuestion,
 ): Promise<Found> {
   const { models } = ports;
-  const known = passwordInForce(models.pdf.pair(pair.sender, pair.recipient), ports.nowMs());
+  const known = currentPassword(models.pdf.pair(pair.sender, pair.recipient), ports.nowMs());
   if (!known && registersForPdf(models.pdf.policy)) return invite(ports, pair, question);
   const password = known ?? (await makePassword(ports, pair, question));
   if (models.pdf.policy.delivery !== 'messenger' || password.origin !== 'made' || password.handedOver) {
@@ -259,7 +259,7 @@ export async function invitationAddress(
     sentAtMs: since,
     expiresAtMs: expiresAt,
   });
-  return registerAddress(portalUrl, token);
+  return registrationUrl(portalUrl, token);
 }
 
 /** A copy of what the partner has written is not kept there. */
@@ -290,5 +290,5 @@ async function replyTo(
     sentAtMs: receivedAtMs,
     expiresAtMs,
   });
-  return { address: answerAddress(policy.portalUrl ?? '', token), untilMs: expiresAtMs };
+  return { address: replyUrl(policy.portalUrl ?? '', token), untilMs: expiresAtMs };
 }

@@ -5,11 +5,11 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
-import { dayInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatDay } from '#domain/partners/pdf/date-format.ts';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
+  currentPassword,
   type PdfPair,
-  passwordInForce,
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
@@ -107,7 +107,7 @@ async function remind(ports: MailingPorts, invitation: OpenInvitation, write: Wr
 /** To the sender of the pair, who is inside; never for a password of all senders (the decider refuses to ask). */
 async function tellAgain(ports: MailingPorts, pair: PdfPair, write: WriteOwnMail): Promise<void> {
   const asked = pair.noticeAsked;
-  const current = passwordInForce(pair, ports.nowMs());
+  const current = currentPassword(pair, ports.nowMs());
   if (asked === null || !current) return;
   const { sender, recipient } = pair;
   if (ports.models.people.domainOf(sender) === null) return;
@@ -122,7 +122,7 @@ async function tellAgain(ports: MailingPorts, pair: PdfPair, write: WriteOwnMail
   const { fromName, subject, text } = senderNotice({
     language,
     subject: '',
-    writtenAt: dayInWords(current.since, language),
+    writtenAt: formatDay(current.since, language),
     recipients: [
       {
         address: recipient,

@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
-import { passwordInForce } from '#domain/partners/pdf/pdf-pair.ts';
+import { currentPassword } from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -77,7 +77,7 @@ async function mayGo(
     sender: pdf.senderOfPair(wait.sender, people.organisationOf(wait.sender)),
     recipient: wait.recipient,
   };
-  const password = passwordInForce(pdf.pair(pair.sender, pair.recipient), ports.nowMs());
+  const password = currentPassword(pdf.pair(pair.sender, pair.recipient), ports.nowMs());
   switch (wait.why) {
     case 'registration':
       return (

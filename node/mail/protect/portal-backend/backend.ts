@@ -8,42 +8,47 @@
 import { randomUUID } from 'node:crypto';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { passwordInForce, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
 import { chosenSince } from '#domain/partners/pdf/reply-passwords.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
-import type { Look } from '#node/partners/page-kit/branding.ts';
-import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
+import type { Branding } from '#node/partners/page-kit/branding.ts';
+import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
 import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { addressLockedUntil, logIn, recordAddress } from '#node/partners/pdf-passwords/pair-login.ts';
 import { readPair, registerPartner, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import type { Opening, PortalDesk, Registered, SessionView } from '#node/partners/portal/backend/port.ts';
+import type {
+  LinkState,
+  PasswordResult,
+  PortalBackend,
+  SessionView,
+} from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, errorCode, execute, isLogAway } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import {
   endSession,
-  goodSession,
-  letterOf,
+  messageKeyOf,
   newSession,
   type PortalSession,
   sealSession,
   sessionName,
+  validSession,
 } from './portal-session.ts';
-import { accountOfCode, checkCode, type SecondFactorParts, sendCode } from './second-factor.ts';
-import type { SubmitAnswer } from './submit-reply.ts';
+import { accountOfCode, checkCode, type SecondFactorDeps, sendCode } from './second-factor.ts';
+import type { SubmitReply } from './submit-reply.ts';
 
-export interface DeskParts extends SecondFactorParts {
+export interface BackendDeps extends SecondFactorDeps {
   readonly models: ReadModels;
   readonly keys: KeysPort;
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;
-  readonly submit: SubmitAnswer;
+  readonly submit: SubmitReply;
 }
 
 type Link = OpenedLink['link'];
 
-export function portalDesk(parts: DeskParts): PortalDesk {
-  const { models, ledger, keys, nowMs } = parts;
+export function portalBackend(deps: BackendDeps): PortalBackend {
+  const { models, ledger, keys, nowMs } = deps;
 
   const linkOf = (purpose: 'pdf-reply' | 'pdf-invitation', token: string): Promise<OpenedLink | null> =>
     openLink(keys, purpose, token, nowMs());
@@ -55,35 +60,39 @@ export function portalDesk(parts: DeskParts): PortalDesk {
     atMs: nowMs(),
   });
 
-  const session = (token: string): Promise<PortalSession | null> => goodSession(parts, token);
+  const session = (token: string): Promise<PortalSession | null> => validSession(deps, token);
 
-  const signedIn = async (made: PortalSession) =>
-    ({ kind: 'signed-in', session: await sealSession(keys, made), letter: letterOf(made) }) as const;
+  const signedIn = async (created: PortalSession) =>
+    ({
+      kind: 'signed-in',
+      session: await sealSession(keys, created),
+      letter: messageKeyOf(created),
+    }) as const;
 
-  const lookOf = (writer: string, language: Language): Look =>
-    lookOfDomain(models, writer.slice(writer.lastIndexOf('@') + 1), language);
+  const brandingOf = (writer: string, language: Language): Branding =>
+    brandingOfDomain(models, writer.slice(writer.lastIndexOf('@') + 1), language);
 
   function languageOf(link: { pairSender: string; recipient: string; writer: string }): Language {
     const own = models.pdf.pair(link.pairSender, link.recipient).language;
     return own ?? models.people.domainOf(link.writer)?.settings.language ?? 'en';
   }
 
-  function open(opened: OpenedLink | null, kind: 'reply' | 'invitation'): Opening {
+  function open(opened: OpenedLink | null, kind: 'reply' | 'invitation'): LinkState {
     if (!opened) return { kind: 'unknown' };
     const { link, expired } = opened;
     const language = languageOf({ ...link, pairSender: link.sender });
-    const look = lookOf(link.writer, language);
-    if (expired) return { kind: 'expired', look, language };
+    const branding = brandingOf(link.writer, language);
+    if (expired) return { kind: 'expired', branding, language };
     const charactersMin = models.pdf.policy.chosenCharactersMin;
     const pair = models.pdf.pair(link.sender, link.recipient);
     const chosenAtMs = chosenSince(pair, link.sentAtMs, nowMs());
-    return { kind, look, language, sender: link.writer, charactersMin, chosenAtMs };
+    return { kind, branding, language, sender: link.writer, charactersMin, chosenAtMs };
   }
 
   const lockedUntil = (untilMs: number) =>
     ({ kind: 'locked', waitMs: Math.max(1000, untilMs - nowMs()) }) as const;
 
-  async function choose(link: Link, password: string): Promise<Registered> {
+  async function choose(link: Link, password: string): Promise<PasswordResult> {
     const invitation = models.pdf.invitation(link.sender, link.recipient);
     if (invitation.status === 'accepted') return { kind: 'used' };
     const pair = { sender: link.sender, recipient: link.recipient };
@@ -109,26 +118,26 @@ export function portalDesk(parts: DeskParts): PortalDesk {
         const until = await addressLockedUntil(ledger, address, pair, nowMs());
         if (until > 0) return lockedUntil(until);
         const meta = metaOf(link.recipient, 'portal');
-        const asksCode = models.pdf.policy.secondFactor === 'mail';
+        const needsCode = models.pdf.policy.secondFactor === 'mail';
         const given = { password, writtenAt: link.sentAtMs };
-        const result = await logIn({ ledger, keys }, pair, given, meta, !asksCode);
+        const result = await logIn({ ledger, keys }, pair, given, meta, !needsCode);
         if (result.kind === 'locked') return lockedUntil(result.untilMs);
         await recordAddress(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
-        const made = newSession(link, token, result.password, nowMs());
-        if (asksCode) return { kind: 'code', pending: await sendCode(parts, made, languageOf(made)) };
-        return signedIn(made);
+        const created = newSession(link, token, result.password, nowMs());
+        if (needsCode) return { kind: 'code', pending: await sendCode(deps, created, languageOf(created)) };
+        return signedIn(created);
       });
     },
 
     async confirm({ pending, code, address }) {
       return orUnavailable(async () => {
-        const pair = await accountOfCode(parts, pending);
+        const pair = await accountOfCode(deps, pending);
         if (!pair) return { kind: 'expired' };
         const until = await addressLockedUntil(ledger, address, pair, nowMs());
         if (until > 0) return lockedUntil(until);
         const meta = metaOf('code', 'portal');
-        const end = await checkCode(parts, pending, code, meta);
+        const end = await checkCode(deps, pending, code, meta);
         if (end.kind === 'locked') return lockedUntil(end.untilMs);
         if (end.kind === 'expired') return { kind: 'expired' };
         await recordAddress(ledger, address, end.kind === 'in' ? 'right' : 'wrong', meta);
@@ -153,7 +162,7 @@ export function portalDesk(parts: DeskParts): PortalDesk {
         return {
           kind: 'valid',
           session: await sealSession(keys, { ...found, usedAtMs: nowMs() }),
-          letter: letterOf(found),
+          letter: messageKeyOf(found),
           name: sessionName(found),
           formToken,
           sender: writer,
@@ -162,14 +171,14 @@ export function portalDesk(parts: DeskParts): PortalDesk {
           messageId,
           sentAtMs,
           language,
-          look: lookOf(writer, language),
+          branding: brandingOf(writer, language),
           charactersMin: models.pdf.policy.chosenCharactersMin,
         };
       }),
 
     signOut: ({ session: token }) =>
       orUnavailable(async () => {
-        await endSession(parts, token);
+        await endSession(deps, token);
         return { kind: 'ended' } as const;
       }),
 
@@ -179,7 +188,7 @@ export function portalDesk(parts: DeskParts): PortalDesk {
       const pair = { sender: found.pairSender, recipient: found.recipient };
       const given = { password, origin: 'chosen', spoolId: '' } as const;
       return orUnavailable(async () => {
-        const current = passwordInForce(await readPair(ledger, pair), nowMs());
+        const current = currentPassword(await readPair(ledger, pair), nowMs());
         if (current?.version !== found.password) return { kind: 'elsewhere' };
         const meta = metaOf(found.recipient, 'changed by the partner');
         const set = await setPassword({ ledger, keys }, models.pdf.policy, pair, given, meta);
@@ -212,31 +221,31 @@ export function portalDesk(parts: DeskParts): PortalDesk {
     async submit({ session: token, ...form }) {
       const found = await session(token);
       if (!found) return { kind: 'ended' };
-      return orUnavailable(() => parts.submit(found, form));
+      return orUnavailable(() => deps.submit(found, form));
     },
   };
 }
 
 /** Of the log, of the `keys` process, of the disk, of the gateways that take a second copy. */
-const isAway = (error: unknown): boolean =>
+const isUnavailable = (error: unknown): boolean =>
   isLogAway(error) || ['unavailable', 'spool-full', 'not-copied'].includes(errorCode(error) ?? '');
 
 async function orUnavailable<T>(run: () => Promise<T>): Promise<T | { readonly kind: 'unavailable' }> {
   try {
     return await run();
   } catch (error) {
-    if (isAway(error)) return { kind: 'unavailable' };
+    if (isUnavailable(error)) return { kind: 'unavailable' };
     throw error;
   }
 }
 
 function unlessNoQuorum(error: unknown): void {
-  if (!isAway(error)) throw error;
+  if (!isUnavailable(error)) throw error;
 }
 
 const PROBLEMS = ['too-short', 'too-long', 'odd-character', 'too-simple', 'names-a-person'] as const;
 
-function refusal(why: string): Registered {
+function refusal(why: string): PasswordResult {
   const problem = PROBLEMS.find((one) => one === why);
   return problem ? { kind: 'refused', problem } : { kind: 'expired' };
 }

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { pdfSessionStream, pdfSessionsDecider } from '#domain/partners/pdf/pdf-sessions.ts';
-import { isSessionGood } from '#domain/partners/pdf/reply-passwords.ts';
+import { isSessionValid } from '#domain/partners/pdf/reply-passwords.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
@@ -18,7 +18,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
  * A sign-out is a fact in the log, so that a copy of the cookie ends on every gateway; while the log takes no changes it
  * waits in the outbox, and holds here at once.
  */
-export interface SessionParts {
+export interface SessionDeps {
   readonly ledger: Pick<LedgerPort, 'readStream'>;
   readonly keys: Pick<KeysPort, 'sealToken' | 'openToken'>;
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;
@@ -28,32 +28,32 @@ export interface SessionParts {
 const requestOf = (session: PortalSession): string => `portal sign-out|${sessionName(session)}`;
 
 /** Null when it has ended. */
-export async function goodSession(parts: SessionParts, token: string): Promise<PortalSession | null> {
-  const nowMs = parts.nowMs();
-  const session = await openSession(parts.keys, token, nowMs);
-  if (!session || parts.outbox.holds(requestOf(session))) return null;
+export async function validSession(deps: SessionDeps, token: string): Promise<PortalSession | null> {
+  const nowMs = deps.nowMs();
+  const session = await openSession(deps.keys, token, nowMs);
+  if (!session || deps.outbox.holds(requestOf(session))) return null;
   const { pairSender, recipient, password, sentAtMs, openedAtMs } = session;
   const [pair, ended] = await Promise.all([
-    readPair(parts.ledger, { sender: pairSender, recipient }),
-    parts.ledger.readStream(pdfSessionStream(pairSender, recipient)),
+    readPair(deps.ledger, { sender: pairSender, recipient }),
+    deps.ledger.readStream(pdfSessionStream(pairSender, recipient)),
   ]);
   const name = sessionName(session);
   if (foldStream(pdfSessionsDecider, ended).some((one) => one.session === name)) return null;
   const opened = { password, writtenAt: sentAtMs, openedAt: openedAtMs };
-  return isSessionGood(pair, opened, nowMs) ? session : null;
+  return isSessionValid(pair, opened, nowMs) ? session : null;
 }
 
 /** Also when it has ended already. */
-export async function endSession(parts: SessionParts, token: string): Promise<void> {
-  const session = await openSession(parts.keys, token, parts.nowMs());
+export async function endSession(deps: SessionDeps, token: string): Promise<void> {
+  const session = await openSession(deps.keys, token, deps.nowMs());
   if (!session) return;
   const { pairSender, recipient } = session;
-  const at = parts.nowMs();
+  const at = deps.nowMs();
   const expiresAt = endOfSession(session);
   const command = { type: 'EndPdfSession', session: sessionName(session), expiresAt, at } as const;
   const requestId = requestOf(session);
   const meta = { requestId, actor: `partner/${recipient}`, reason: 'signed out', atMs: at };
-  await parts.outbox.record({
+  await deps.outbox.record({
     of: 'pdf-session',
     pair: { sender: pairSender, recipient },
     command,
@@ -86,7 +86,7 @@ type Tokens = Pick<KeysPort, 'sealToken' | 'openToken'>;
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('base64url');
 
 /** Names the letter in addresses and cookies of the browser: two letters side by side are two sessions. */
-export const letterOf = ({ formToken }: PortalSession): string =>
+export const messageKeyOf = ({ formToken }: PortalSession): string =>
   digestOf(`letter|${formToken}`).slice(0, 16);
 
 /** The same however often the cookie is renewed. */

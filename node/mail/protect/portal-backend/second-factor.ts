@@ -21,7 +21,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type PortalSession, sessionSchema } from './portal-session.ts';
 
 const CODE_DIGITS = 8; // With the lock-out a day of guessing is about twenty tries.
-const GOOD_FOR_MINUTES = 10; // A mail server that asks to try again (greylisting) has done so by then.
+const CODE_VALID_MINUTES = 10; // A mail server that asks to try again (greylisting) has done so by then.
 
 const pendingSchema = z.strictObject({
   v: z.literal(1),
@@ -32,7 +32,7 @@ const pendingSchema = z.strictObject({
   madeAtMs: z.number(),
 });
 
-export interface SecondFactorParts {
+export interface SecondFactorDeps {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: Pick<KeysPort, 'sealToken' | 'openToken'>;
   readonly write: WriteOwnMail;
@@ -45,18 +45,18 @@ const digestOf = (code: string, session: PortalSession): Buffer =>
 
 /** Mails a code; gives what the browser brings back with it. Resolves when the mail is queued. */
 export async function sendCode(
-  parts: SecondFactorParts,
+  deps: SecondFactorDeps,
   session: PortalSession,
   language: Language,
 ): Promise<string> {
   const code = String(randomInt(10 ** CODE_DIGITS)).padStart(CODE_DIGITS, '0');
-  const nowMs = parts.nowMs();
+  const nowMs = deps.nowMs();
   const t = noticeTexts(language);
   const { writer, recipient } = session;
   const id = digestOf(code, session).toString('base64url');
-  await parts.write({
+  await deps.write({
     id: `code ${id}`,
-    spoolId: `${parts.node}.0.pdf-code`,
+    spoolId: `${deps.node}.0.pdf-code`,
     kind: 'notice',
     sender: null,
     to: recipient,
@@ -68,7 +68,7 @@ export async function sendCode(
         subject: t('code.portal.subject'),
         text: t('code.portal.text', {
           code: `${code.slice(0, 4)} ${code.slice(4)}`,
-          minutes: GOOD_FOR_MINUTES,
+          minutes: CODE_VALID_MINUTES,
         }),
         nowMs,
         messageId,
@@ -76,10 +76,10 @@ export async function sendCode(
       }),
   });
   const pending = { v: 1, kind: 'code', session, code: id, madeAtMs: nowMs } as const;
-  return parts.keys.sealToken({ purpose: 'pdf-session', data: Buffer.from(JSON.stringify(pending)) });
+  return deps.keys.sealToken({ purpose: 'pdf-session', data: Buffer.from(JSON.stringify(pending)) });
 }
 
-export type CodeEnd =
+export type CodeResult =
   | { readonly kind: 'in'; readonly session: PortalSession }
   | { readonly kind: 'wrong' }
   /** Too old, used already, or none of ours. */
@@ -87,34 +87,34 @@ export type CodeEnd =
   | { readonly kind: 'locked'; readonly untilMs: number };
 
 export async function checkCode(
-  parts: SecondFactorParts,
+  deps: SecondFactorDeps,
   token: string,
   code: string,
   meta: CommandMeta,
-): Promise<CodeEnd> {
-  const pending = await openPending(parts, token);
-  if (!pending || meta.atMs - pending.madeAtMs >= GOOD_FOR_MINUTES * 60_000) return { kind: 'expired' };
+): Promise<CodeResult> {
+  const pending = await openPending(deps, token);
+  if (!pending || meta.atMs - pending.madeAtMs >= CODE_VALID_MINUTES * 60_000) return { kind: 'expired' };
   const { session } = pending;
   const stream = pdfAccessStream(session.pairSender, session.recipient);
-  const before = foldStream(pdfAccessDecider, await parts.ledger.readStream(stream));
+  const before = foldStream(pdfAccessDecider, await deps.ledger.readStream(stream));
   if ((before.lastLogin ?? 0) >= pending.madeAtMs) return { kind: 'expired' };
   const own = (what: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|code ${what}` });
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
-  const attempted = await execute(parts.ledger, pdfAccessDecider, stream, attempt, own('attempt'));
+  const attempted = await execute(deps.ledger, pdfAccessDecider, stream, attempt, own('attempt'));
   if (attempted.kind === 'refused') return { kind: 'locked', untilMs: before.lockedUntil };
   const given = digestOf(code.replace(/[\s-]/g, ''), session);
   const wanted = Buffer.from(pending.code, 'base64url');
   if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return { kind: 'wrong' };
   const complete = { type: 'CompletePdfLogin', at: meta.atMs } as const;
-  await execute(parts.ledger, pdfAccessDecider, stream, complete, own('success'));
+  await execute(deps.ledger, pdfAccessDecider, stream, complete, own('success'));
   return { kind: 'in', session };
 }
 
 /** Whose code it is; null for none of ours. */
-export async function accountOfCode(parts: SecondFactorParts, token: string): Promise<PairName | null> {
-  const pending = await openPending(parts, token);
+export async function accountOfCode(deps: SecondFactorDeps, token: string): Promise<PairName | null> {
+  const pending = await openPending(deps, token);
   return pending && { sender: pending.session.pairSender, recipient: pending.session.recipient };
 }
 
-const openPending = ({ keys }: SecondFactorParts, token: string) =>
+const openPending = ({ keys }: SecondFactorDeps, token: string) =>
   openJsonToken(keys, 'pdf-session', token, pendingSchema);

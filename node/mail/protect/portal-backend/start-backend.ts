@@ -5,7 +5,7 @@ import { LANGUAGES } from '#domain/kernel/language.ts';
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
 import { type FinishOwnMail, ownMails } from '#node/mail/protect/notices/system-mail.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
-import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
+import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import { validatedCalls } from '#node/platform/ipc/validated-calls.ts';
@@ -13,9 +13,9 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { portalDesk } from './backend.ts';
+import { portalBackend } from './backend.ts';
 import { partnerSpool } from './spool-partner-mail.ts';
-import { submitAnswer } from './submit-reply.ts';
+import { submitReply } from './submit-reply.ts';
 
 /** Serves the desk on its socket: checks each request's shape first; nothing of a request is ever logged. */
 const token = z.string().min(1).max(4000);
@@ -40,23 +40,23 @@ const REQUESTS = {
     beginsAt: z.number().int().nonnegative(),
     attachments: z.number().int().nonnegative(),
   }),
-} satisfies Record<keyof PortalDesk, z.ZodType>;
+} satisfies Record<keyof PortalBackend, z.ZodType>;
 
-function serveDesk(socketPath: string, desk: PortalDesk, log: Log): Promise<IpcServer> {
+function serveBackend(socketPath: string, backend: PortalBackend, log: Log): Promise<IpcServer> {
   return ipcServer(socketPath, {
-    calls: validatedCalls(REQUESTS, desk),
+    calls: validatedCalls(REQUESTS, backend),
     onFault: (error, method) =>
-      log.error({ method, fault: (error as Error).name, at: placeOf(error) }, 'fault at the desk'),
+      log.error({ method, fault: (error as Error).name, at: stackFramesOf(error) }, 'fault at the desk'),
   });
 }
 
 /** The first lines of the stack without the message, which may quote a stranger. */
-function placeOf(error: unknown): string[] {
+function stackFramesOf(error: unknown): string[] {
   const lines = ((error as Error).stack ?? '').split('\n').map((line) => line.trim());
   return lines.filter((line) => line.startsWith('at ')).slice(0, 3);
 }
 
-export interface DeskNeeds {
+export interface BackendServices {
   readonly models: ReadModels;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: KeysPort;
@@ -65,9 +65,9 @@ export interface DeskNeeds {
   readonly finish: FinishOwnMail;
 }
 
-export async function startDesk(
+export async function startPortalBackend(
   context: ProcessContext,
-  { models, ledger, keys, outbox, nowMs, finish }: DeskNeeds,
+  { models, ledger, keys, outbox, nowMs, finish }: BackendServices,
 ): Promise<RunningProcess> {
   const { settings, layout, log } = context;
   const spool = await partnerSpool(context, {
@@ -77,13 +77,13 @@ export async function startDesk(
   const { node, hostname } = settings;
   const folder = layout.portalReady;
   const copies = secondCopy(layout, node, log);
-  const submit = submitAnswer({
+  const submit = submitReply({
     ...{ ledger, keys, outbox, spool, folder, hostname, nowMs },
     secondCopy: copies,
   });
   const write = ownMails({ layout, hostname, nowMs, finish });
-  const desk = portalDesk({ models, ledger, keys, outbox, submit, write, node, nowMs });
-  const server = await serveDesk(layout.portalSocket, desk, log);
+  const backend = portalBackend({ models, ledger, keys, outbox, submit, write, node, nowMs });
+  const server = await serveBackend(layout.portalSocket, backend, log);
   return {
     async stop() {
       await server.close();

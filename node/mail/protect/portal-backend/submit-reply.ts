@@ -23,9 +23,9 @@ import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { PortalSession } from './portal-session.ts';
 import { partnerEnvelope, partnerSpoolId, spoolPartnerMail } from './spool-partner-mail.ts';
 
-export type AnswerForm = Omit<Submission, 'session'>;
+export type ReplyForm = Omit<Submission, 'session'>;
 
-export interface SubmitParts {
+export interface SubmitDeps {
   readonly ledger: Pick<LedgerPort, 'readStream'>;
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
@@ -37,31 +37,31 @@ export interface SubmitParts {
   readonly nowMs: () => number;
 }
 
-export type SubmitAnswer = (
+export type SubmitReply = (
   session: PortalSession,
-  form: AnswerForm,
+  form: ReplyForm,
 ) => Promise<{ readonly kind: 'sent' | 'ended' }>;
 
-export function submitAnswer(parts: SubmitParts): SubmitAnswer {
+export function submitReply(deps: SubmitDeps): SubmitReply {
   return async (session, form) => {
     const file = `${form.upload}${SPOOL_FILE_SUFFIX}`;
     if (spoolIdOfFile(file) === null) return { kind: 'ended' }; // Not a name that the portal gives.
-    const path = join(parts.folder, file);
+    const path = join(deps.folder, file);
     const stream = pdfRepliesStream(session.writer, session.recipient);
-    const known = foldStream(pdfRepliesDecider, await parts.ledger.readStream(stream));
-    const submission = answerId(session, form);
+    const known = foldStream(pdfRepliesDecider, await deps.ledger.readStream(stream));
+    const submission = replyId(session, form);
     const requestId = `portal|${submission}`;
     const isKnown = known.some((reply) => reply.submission === submission);
-    if (!isKnown && !parts.outbox.holds(requestId)) {
-      const { spoolId, sizeBytes } = await spoolBoth(parts, session, { ...form, submission }, path);
+    if (!isKnown && !deps.outbox.holds(requestId)) {
+      const { spoolId, sizeBytes } = await spoolBoth(deps, session, { ...form, submission }, path);
       const { attachments } = form;
-      const at = parts.nowMs();
+      const at = deps.nowMs();
       const command = { type: 'RecordPdfReply', submission, spoolId, attachments, sizeBytes, at } as const;
       const actor = `partner/${session.recipient}`;
       const meta = { requestId, actor, reason: 'answer', atMs: at };
       const pair = { sender: session.writer, recipient: session.recipient };
       // With a full outbox, too, the answer is on its way: it is missing in the list of earlier ones only.
-      await parts.outbox.record({ of: 'pdf-reply', pair, command, meta });
+      await deps.outbox.record({ of: 'pdf-reply', pair, command, meta });
     }
     rmSync(path, { force: true });
     return { kind: 'sent' };
@@ -69,20 +69,20 @@ export function submitAnswer(parts: SubmitParts): SubmitAnswer {
 }
 
 async function spoolBoth(
-  parts: SubmitParts,
+  deps: SubmitDeps,
   session: PortalSession,
-  { submission, beginsAt }: AnswerForm,
+  { submission, beginsAt }: ReplyForm,
   path: string,
 ): Promise<{ spoolId: string; sizeBytes: number }> {
-  const upload = await openSealedFile<SpoolHeader>(path, (box) => parts.keys.openSealedKey({ box }));
+  const upload = await openSealedFile<SpoolHeader>(path, (box) => deps.keys.openSealedKey({ box }));
   try {
-    const atMs = parts.nowMs();
-    const spoolId = partnerSpoolId(parts.secondCopy, submission);
-    const copyId = partnerSpoolId(parts.secondCopy, copyOf(submission));
+    const atMs = deps.nowMs();
+    const spoolId = partnerSpoolId(deps.secondCopy, submission);
+    const copyId = partnerSpoolId(deps.secondCopy, copyOf(submission));
     const facts = sessionFacts(session, spoolId, upload.header, atMs);
     const { sizeBytes } = upload.octets;
-    const messageId = `<${submission}@${parts.hostname}>`;
-    const octets = joinOctets([
+    const messageId = `<${submission}@${deps.hostname}>`;
+    const bytes = joinOctets([
       windowOf(upload.octets, beginsAt, sizeBytes),
       windowOf(upload.octets, 0, beginsAt),
     ]);
@@ -90,14 +90,16 @@ async function spoolBoth(
     const inside = partnerEnvelope(session.recipient, [session.writer]);
     const own = partnerEnvelope(session.writer, [session.recipient]);
     const portalCopy = { sender: session.pairSender, recipient: session.recipient, writer: session.writer };
-    const answer = { ...common, spoolId, envelope: inside, sizeBytes };
-    const mail = { octets, messageId, from: 'portal' };
-    await spoolPartnerMail(parts, { ...mail, header: answer }, parts.secondCopy.whileSpooling(spoolId));
+    const result = { ...common, spoolId, envelope: inside, sizeBytes };
+    const mail = { octets: bytes, messageId, from: 'portal' };
+    await spoolPartnerMail(deps, { ...mail, header: result }, deps.secondCopy.whileSpooling(spoolId));
     const copy = { ...common, spoolId: copyId, envelope: own, sizeBytes, portalCopy };
-    const beside = parts.secondCopy.whileSpooling(copyId);
+    const whileSpooling = deps.secondCopy.whileSpooling(copyId);
     // The answer is accepted: what it takes to be told so must not be refused any more.
-    const quietly = beside && ((...copied: Parameters<typeof beside>) => beside(...copied).catch(() => {}));
-    await spoolPartnerMail(parts, { ...mail, header: copy }, quietly);
+    const ignoringErrors =
+      whileSpooling &&
+      ((...copied: Parameters<typeof whileSpooling>) => whileSpooling(...copied).catch(() => {}));
+    await spoolPartnerMail(deps, { ...mail, header: copy }, ignoringErrors);
     return { spoolId, sizeBytes };
   } finally {
     upload.close();
@@ -122,9 +124,9 @@ function sessionFacts(
  * Of the letter, its pair, the form and what was written in it: sent twice it is the same, and nobody's answer is taken
  * for another one's, nor for an earlier try of the same form that was changed since.
  */
-function answerId(
+function replyId(
   { pairSender, recipient, writer, formToken }: PortalSession,
-  { submission, content }: AnswerForm,
+  { submission, content }: ReplyForm,
 ): string {
   const facts = JSON.stringify([pairSender, recipient, writer, formToken, submission, content]);
   return derivedId(submission, `answer|${facts}`);

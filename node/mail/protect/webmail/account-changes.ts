@@ -7,10 +7,10 @@
  */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
-  type AccountMail,
-  invitationMail,
-  newPasswordMail,
-  secondRemovedMail,
+  invitationNotice,
+  newPasswordNotice,
+  twoFactorRemovedNotice,
+  type WebmailNotice,
 } from '#domain/partners/webmail/notices.ts';
 import {
   type WebmailAccount,
@@ -152,26 +152,26 @@ async function invitation(
   { models, pdfKeys }: ChangePorts,
   account: WebmailAccount,
   isReminder: boolean,
-): Promise<AccountMail> {
+): Promise<WebmailNotice> {
   const { address, sender, password, invitedUntil } = account;
   const stream = webmailAccountStream(address);
   const secret = await pdfKeys.webmailPassword({ stream, version: password });
-  return invitationMail(partnerLanguageOf(models, account, sender), {
+  return invitationNotice(partnerLanguageOf(models, account, sender), {
     ...{ sender, address, isReminder, untilMs: invitedUntil ?? 0 },
     link: invitationLink(models.webmail.policy.url ?? '', address, secret),
   });
 }
 
-function changeMail({ models }: ChangePorts, account: WebmailAccount, sender: string): AccountMail {
+function changeMail({ models }: ChangePorts, account: WebmailAccount, sender: string): WebmailNotice {
   const { handedOver, password, told, secondRemoved } = account;
   const language = partnerLanguageOf(models, account, account.sender);
   const url = models.webmail.policy.url ?? '';
-  if (password <= told) return secondRemovedMail(language, { sender, url });
+  if (password <= told) return twoFactorRemovedNotice(language, { sender, url });
   const isSeparate = handedOver || models.pdf.policy.delivery === 'messenger';
-  return newPasswordMail(language, {
+  return newPasswordNotice(language, {
     sender,
     url,
-    withoutSecond: secondRemoved > told,
-    password: isSeparate ? 'separately' : { toldBy: sender },
+    isTwoFactorRemoved: secondRemoved > told,
+    password: isSeparate ? 'separately' : { sharedBy: sender },
   });
 }

@@ -5,7 +5,7 @@ import {
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
-import { openAbout } from '#node/partners/webmail/protocol/message-metadata.ts';
+import { openMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -42,7 +42,7 @@ export function noteObeyer(ports: Ports): ObeyNote {
       case 'closed':
         return change({ type: 'CloseWebmailAccount', by: 'partner', at: note.atMs });
     }
-    const about = await openAbout(note, (box) => keys.openSealedKey({ box }));
+    const about = await openMetadata(note, (box) => keys.openSealedKey({ box }));
     const letter = { item: note.item, recipient: address, atMs: note.atMs, about };
     switch (note.note) {
       case 'waiting':

@@ -9,7 +9,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import { ownKeyNotice } from '#domain/partners/webmail/notices.ts';
-import { KEY_FILE_BYTES_MAX, type WrittenHeader } from '#domain/partners/webmail/submission.ts';
+import { KEY_FILE_BYTES_MAX, type SubmissionHeader } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
@@ -42,7 +42,7 @@ export async function takeKey(
   path: string,
 ): Promise<void> {
   const { address } = account;
-  return withSealedFile(path, ports.keys, async (file: OpenedFile<WrittenHeader>) => {
+  return withSealedFile(path, ports.keys, async (file: OpenedFile<SubmissionHeader>) => {
     if (file.octets.sizeBytes > KEY_FILE_BYTES_MAX) throw new Error('too large for a key');
     const octets = gather(file.octets.chunks());
     const metaOf: MetaOf = (what) => ({

@@ -9,7 +9,7 @@
 import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { isWrittenBy, readWrittenName, type WrittenHeader } from '#domain/partners/webmail/submission.ts';
+import { isWrittenBy, parseSubmissionName, type SubmissionHeader } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
@@ -63,17 +63,17 @@ export function takePosts(ports: PostPorts): () => Promise<void> {
   const forLog = new Set<string>();
 
   async function turn(stopped: AbortSignal): Promise<void> {
-    let isAway = false;
+    let isUnavailable = false;
     for (const name of readdirSync(folder).sort()) {
       if (stopped.aborted) return;
-      const written = readWrittenName(name.replace(/\.sgf$/, ''));
-      if ((!written && !NOTE.test(name)) || (isAway && forLog.has(name))) continue;
+      const written = parseSubmissionName(name.replace(/\.sgf$/, ''));
+      if ((!written && !NOTE.test(name)) || (isUnavailable && forLog.has(name))) continue;
       const path = join(folder, name);
       let end = 'taken';
       try {
         if (written?.kind === 'a') await takeAnswer(ports, written, path);
-        else if (!written) await takeNote(ports, path, isAway);
-        else if (isAway) throw new LogIsAway();
+        else if (!written) await takeNote(ports, path, isUnavailable);
+        else if (isUnavailable) throw new LogIsAway();
         else await takeKey(ports, accountOf(ports, written.mailbox, path), written.id, path);
       } catch (error) {
         const { code = '', message, syscall } = error as NodeJS.ErrnoException;
@@ -83,7 +83,7 @@ export function takePosts(ports: PostPorts): () => Promise<void> {
           if (message !== lastFault) ports.log.warn({ name, error: message }, 'what came from webmail waits');
           lastFault = message;
           if (isLogAway(error)) {
-            isAway = true;
+            isUnavailable = true;
             forLog.add(name);
           } else if (syscall === undefined) return;
           continue; // Perhaps it is this file alone; and answers need no log.
@@ -113,11 +113,11 @@ class LogIsAway extends Error {
   override readonly message = 'the log takes no changes';
 }
 
-async function takeNote(ports: PostPorts, path: string, isAway: boolean): Promise<void> {
+async function takeNote(ports: PostPorts, path: string, isUnavailable: boolean): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
   const note = noteSchema.parse(file.header.told);
-  if (isAway && !WITHOUT_LOG.has(note.note)) throw new LogIsAway();
+  if (isUnavailable && !WITHOUT_LOG.has(note.note)) throw new LogIsAway();
   await ports.obey(note, accountOf(ports, note.mailbox, path));
 }
 
@@ -127,7 +127,7 @@ async function takeAnswer(
   path: string,
 ): Promise<void> {
   const { models, nowMs } = ports;
-  return withSealedFile(path, ports.keys, async (file: OpenedFile<WrittenHeader>) => {
+  return withSealedFile(path, ports.keys, async (file: OpenedFile<SubmissionHeader>) => {
     const { address } = accountOf(ports, mailbox, path);
     const { header: written, octets } = file;
     if (!isWrittenBy(octets, address)) throw new Error('its author is not the owner of its mailbox');

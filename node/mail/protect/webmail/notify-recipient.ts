@@ -3,15 +3,18 @@
  * several gateways one tells it; while the log takes no changes it is told all the same: rather twice than never.
  */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { mailboxNewsDecider, mailboxNewsStream } from '#domain/partners/webmail/mailbox-notifications.ts';
 import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import type { AboutLetter } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
 import { noticePieces } from '../notices/system-mail.ts';
 import type { SenderPorts } from './notify-sender.ts';
+import {
+  mailboxNotificationsDecider,
+  mailboxNotificationsStream,
+} from '#domain/partners/webmail/mailbox-notifications.ts';
+import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 
 type News = Extract<Note, { note: 'waiting' | 'ending' }>;
 
@@ -37,7 +40,13 @@ export async function announceAt(
   };
   const command = { type: 'TellPartner', what: 'letters', item: spoolId, node, everyMs, at } as const;
   try {
-    const done = await execute(ledger, mailboxNewsDecider, mailboxNewsStream(address), command, meta);
+    const done = await execute(
+      ledger,
+      mailboxNotificationsDecider,
+      mailboxNotificationsStream(address),
+      command,
+      meta,
+    );
     const last = done.kind === 'done' ? done.state.letters : undefined;
     return !last || last.item === spoolId ? null : last.at + everyMs;
   } catch (error) {
@@ -55,7 +64,7 @@ export async function tellPartner(
   ports: SenderPorts,
   note: News,
   account: WebmailAccount,
-  about: AboutLetter | null,
+  about: MessageMetadata | null,
 ): Promise<void> {
   const { models, write, nowMs } = ports;
   const { policy } = models.webmail;
@@ -96,7 +105,13 @@ async function isMine(ports: SenderPorts, note: News, { address }: WebmailAccoun
   };
   const command = { type: 'TellPartner', what, item: note.item, node, everyMs, at } as const;
   try {
-    const done = await execute(ledger, mailboxNewsDecider, mailboxNewsStream(address), command, meta);
+    const done = await execute(
+      ledger,
+      mailboxNotificationsDecider,
+      mailboxNotificationsStream(address),
+      command,
+      meta,
+    );
     const last = done.kind === 'done' ? done.state[what] : undefined;
     if (!last || last.item === note.item) return last?.node === node;
     // She was told after it had come.

@@ -6,13 +6,13 @@
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
 import {
-  type LetterCommand,
-  type LetterFate,
-  letterDecider,
-  letterStream,
-  type ToldOfLetter,
+  type MessageStatusCommand,
+  type MessageStatus,
+  messageStatusDecider,
+  messageStatusStream,
+  type SenderNotification,
 } from '#domain/partners/webmail/message-status.ts';
-import { type LetterNews, letterNotice } from '#domain/partners/webmail/notices.ts';
+import { type ReceiptKind, receiptNotice } from '#domain/partners/webmail/notices.ts';
 import type { AboutLetter } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -45,11 +45,11 @@ export interface LetterOf {
 export const wantsReceipt = (about: AboutLetter, { webmail }: Pick<ReadModels, 'webmail'>): boolean =>
   about.receipt === 'asked' || (about.receipt === 'by-policy' && webmail.policy.readReceipts);
 
-export async function tellOfLetter(ports: SenderPorts, letter: LetterOf, what: ToldOfLetter): Promise<void> {
+export async function tellOfLetter(ports: SenderPorts, letter: LetterOf, what: SenderNotification): Promise<void> {
   const { node, nowMs } = ports;
   if (letter.about === null) return;
   const state = await change(ports, letter, { type: 'TellOfLetter', what, node, at: nowMs() });
-  if (state.told[what] === node) await tell(ports, letter, letter.about.sender, what);
+  if (state.notifiedBy[what] === node) await tell(ports, letter, letter.about.sender, what);
 }
 
 export async function answerRecall(
@@ -64,7 +64,7 @@ export async function answerRecall(
     await tell(ports, letter, recall.sender, RECALL_NEWS[recall.end]);
 }
 
-async function change(ports: SenderPorts, { item }: LetterOf, command: LetterCommand): Promise<LetterFate> {
+async function change(ports: SenderPorts, { item }: LetterOf, command: MessageStatusCommand): Promise<MessageStatus> {
   const { ledger, node } = ports;
   const what = command.type === 'AnswerForLetter' ? command.server : command.type;
   const meta = {
@@ -73,15 +73,15 @@ async function change(ports: SenderPorts, { item }: LetterOf, command: LetterCom
     reason: 'in webmail',
     atMs: command.at,
   };
-  const done = await execute(ledger, letterDecider, letterStream(item), command, meta);
-  return done.kind === 'done' ? done.state : letterDecider.zero;
+  const done = await execute(ledger, messageStatusDecider, messageStatusStream(item), command, meta);
+  return done.kind === 'done' ? done.state : messageStatusDecider.zero;
 }
 
 async function tell(
   { models, write, hostname, node, nowMs }: SenderPorts,
   { item, recipient, atMs, about }: LetterOf,
   to: string,
-  news: LetterNews,
+  news: ReceiptKind,
 ): Promise<void> {
   const domain = models.people.domainOf(to);
   if (domain === null) return; // Only our own people are told.
@@ -96,7 +96,7 @@ async function tell(
     zone: 'inside',
     pieces: noticePieces(nowMs, {
       from: `MAILER-DAEMON@${reportDomain(to, hostname, models.people.organisationOf(to))}`,
-      ...letterNotice(language, notice),
+      ...receiptNotice(language, notice),
       to,
 
       ...(about?.messageId && {

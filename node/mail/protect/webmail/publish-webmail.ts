@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
+import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -67,7 +67,9 @@ function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8
   const { policy } = webmail;
   const domains = [...people.domains()].map(({ domain }) => domain).sort();
   const lookDomain = policy.look ?? domains[0] ?? '';
-  const looks = LANGUAGES.map((language) => [language, lookOfDomain(models, lookDomain, language)] as const);
+  const looks = LANGUAGES.map(
+    (language) => [language, brandingOfDomain(models, lookDomain, language)] as const,
+  );
   return {
     v: 1,
     url: policy.url ?? '',

@@ -5,8 +5,6 @@
  * A post goes through `waits` → `taken` on this gateway and stays at its server until then, so that a crash at any moment repeats a step
  * and loses nothing.
  */
-
-import type { News } from '#node/partners/webmail/protocol/poll.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -23,6 +21,7 @@ import { type Followed, followServer } from './follow-server.ts';
 import { endedPost, openPostsFolder } from './posts-folder.ts';
 import { copier } from './replicator.ts';
 import type { DialServer, LineFault } from './server-client.ts';
+import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 
 const FREE_DIGITS = 2; // The disk of a server is never quite still; that is no news.
 
@@ -78,7 +77,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     written = text;
   }
 
-  function heard(server: Server, news: News): void {
+  function heard(server: Server, news: PollResponse): void {
     const { line } = server.followed;
     const { name } = line.way;
     const isBack = server.listed === null;
@@ -178,7 +177,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
 function problemOf({
   counts,
   lost,
-}: News): Pick<NonNullable<WebmailServerState['problem']>, 'kind' | 'text'> | null {
+}: PollResponse): Pick<NonNullable<WebmailServerState['problem']>, 'kind' | 'text'> | null {
   if (lost > 0) return { kind: 'damaged', text: `files of ${lost} mails are gone from its disk` };
   if (counts.freeBytes < counts.freeBytesMin)
     return { kind: 'full', text: 'its disk is full, it takes no mail' };

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type News, newsSchema } from '#node/partners/webmail/protocol/poll.ts';
+import { type PollResponse, pollResponseSchema } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import type { PostsFolder } from './posts-folder.ts';
@@ -20,7 +20,7 @@ export interface FollowPorts {
   readonly gateway: string;
   readonly posts: PostsFolder;
   readonly dial: DialServer;
-  readonly onNews: (news: News) => void;
+  readonly onNews: (news: PollResponse) => void;
   readonly onFault: (fault: LineFault) => void;
   readonly log: Log;
 }
@@ -77,7 +77,7 @@ export function followServer(way: WebmailWay, first: Told, ports: FollowPorts): 
     kept.add(name);
   }
 
-  async function takeAll({ posts: listed }: News): Promise<void> {
+  async function takeAll({ posts: listed }: PollResponse): Promise<void> {
     for (const { name } of listed) {
       if (stopped) return;
       await take(name).catch((error: Error) => {
@@ -91,7 +91,7 @@ export function followServer(way: WebmailWay, first: Told, ports: FollowPorts): 
     for (let mark = ''; !stopped; ) {
       if (known !== told) await introduce();
       const query = new URLSearchParams({ gateway, mark });
-      const news = await line.ask('GET', `/news?${query}`, newsSchema);
+      const news = await line.ask('GET', `/news?${query}`, pollResponseSchema);
       if (stopped) return;
       onAnswer();
       mark = news.mark;

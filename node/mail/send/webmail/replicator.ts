@@ -1,6 +1,6 @@
 /** Sees to it that the webmail servers hold the same: copies when one has changed, and knows since when one lacks something. */
 
-import type { News } from '#node/partners/webmail/protocol/poll.ts';
+import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { copyFailedSignIns, copyMailboxes, replaceLost } from './copy-mailboxes.ts';
 import type { ServerLine } from './server-client.ts';
@@ -11,7 +11,7 @@ const LONG_MS = 10_000; // Of a copy that operators are told of.
 
 export interface Copier {
   /** What a server has said last. */
-  heard(line: ServerLine, news: News): void;
+  heard(line: ServerLine, news: PollResponse): void;
   /** It does not answer, or is not one of ours any more. */
   away(name: string): void;
   behindSinceMs(name: string): number | null;
@@ -20,7 +20,7 @@ export interface Copier {
 
 interface Here {
   readonly line: ServerLine;
-  readonly news: News;
+  readonly news: PollResponse;
 }
 
 export function copier(ports: {

@@ -10,7 +10,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { TLSSocket } from 'node:tls';
 import type { ZodType } from 'zod';
-import { TIME_FIELD } from '#node/partners/webmail/protocol/gateway-time.ts';
+import { TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
 import type { WebmailProblem, WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { AnotherServer, securedSocket } from './webmail-tls.ts';
 
@@ -72,7 +72,7 @@ export function serverLine(way: WebmailWay, dial: DialServer): ServerLine {
 
   function put(method: Method, path: string, content: Buffer | Octets | null): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
-      const headers = { [TIME_FIELD]: Date.now() };
+      const headers = { [TIME_HEADER]: Date.now() };
       const asked = request({ agent, method, path, headers, timeout: ANSWER_MS });
       asked.once('response', resolve);
       asked.on('error', (error: Error) => {

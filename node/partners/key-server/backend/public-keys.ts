@@ -15,7 +15,7 @@ import type {
   PublishedKey,
   PublishedPerson,
 } from '#node/partners/key-server/lookup/port.ts';
-import { lookOfDomain } from '#node/partners/page-kit/branding.ts';
+import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
 import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
 import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
@@ -60,7 +60,7 @@ class GrowingIndex<T> {
 
   async #grow(position: bigint): Promise<void> {
     if (position === this.#position) return;
-    let looked = 0;
+    let indexed = 0;
     for (const item of this.#all()) {
       const identity = this.#identityOf(item);
       if (this.#seen.has(identity)) continue;
@@ -70,8 +70,8 @@ class GrowingIndex<T> {
         if (same) same.push(item);
         else this.#found.set(id, [item]);
       }
-      looked += 1;
-      if (looked % SLICE === 0) await breath();
+      indexed += 1;
+      if (indexed % SLICE === 0) await breath();
     }
     this.#position = position;
   }
@@ -124,11 +124,11 @@ export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysP
       const canonical = canonicalDomain(domain);
       return canonical !== null && isPublished(models, `@${canonical}`);
     },
-    async look({ host, language }) {
+    async branding({ host, language }) {
       const labels = (canonicalDomain(host) ?? '').split('.');
       const domains = labels.map((_, i) => labels.slice(i).join('.'));
       const ours = domains.find((domain) => isPublished(models, `@${domain}`));
-      return ours === undefined ? null : lookOfDomain(models, ours, language);
+      return ours === undefined ? null : brandingOfDomain(models, ours, language);
     },
     async authorities({ known }) {
       const all = authorities();
@@ -152,9 +152,9 @@ function publishedPerson(models: ReadModels, address: string): EnrolledPerson | 
 }
 
 function certificatesOf(models: ReadModels, address: string, atMs: number): PublishedCertificate[] {
-  const equipment = smimeEquipmentOf(models, address, atMs, 0);
-  if (equipment === null) return [];
-  const { encryption, signature } = equipment;
+  const credentials = smimeEquipmentOf(models, address, atMs, 0);
+  if (credentials === null) return [];
+  const { encryption, signature } = credentials;
   const chosen = encryption.certificate === signature.certificate ? [signature] : [encryption, signature];
   return chosen.flatMap(({ certificate, keyId }) => {
     const known = models.certificates.get(certificate);

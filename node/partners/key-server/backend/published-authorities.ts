@@ -10,14 +10,14 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 /** Made anew only after a change: a list may have thousands of lines. */
 export function publishedAuthorities(models: ReadModels, nowMs: () => number): () => PublishedAuthorities {
-  let made: PublishedAuthorities | null = null;
+  let created: PublishedAuthorities | null = null;
   return () => {
     const { revision } = models.authorities;
-    if (made?.revision !== revision) {
+    if (created?.revision !== revision) {
       const all = [...models.authorities.authorities()];
-      made = { revision, authorities: all.map((authority) => published(models, authority, nowMs())) };
+      created = { revision, authorities: all.map((authority) => published(models, authority, nowMs())) };
     }
-    return made;
+    return created;
   };
 }
 
@@ -42,10 +42,10 @@ function published(models: ReadModels, authority: ActiveAuthority, atMs: number)
     modifiedMs: crl.thisUpdate,
     untilMs: crl.nextUpdate,
   };
-  const isGood = notAfter > atMs && models.certificates.get(sha256)?.status !== 'revoked';
+  const isValid = notAfter > atMs && models.certificates.get(sha256)?.status !== 'revoked';
   return {
     name: attributeValues(subject, OID.commonName)[0] ?? nameText(subject),
-    isAnchor: purpose === undefined && isGood,
+    isAnchor: purpose === undefined && isValid,
     certificate,
     list,
   };

@@ -15,11 +15,11 @@ const REQUESTS = {
   ofWebKeyName: z.strictObject({ domain, name: z.string().regex(/^[a-z0-9]{32}$/) }),
   ofKey: z.strictObject({ id: z.string().regex(/^(?:[0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/) }),
   isPublished: z.strictObject({ domain }),
-  look: z.strictObject({ host: domain, language: z.enum(LANGUAGES) }),
+  branding: z.strictObject({ host: domain, language: z.enum(LANGUAGES) }),
   authorities: z.strictObject({ known: z.number().nullable() }),
 } satisfies Record<keyof PublicKeysPort, z.ZodType>;
 
-export function serveAnswers(layout: Layout, keys: PublicKeysPort, log: Log): Promise<IpcServer> {
+export function servePublicKeys(layout: Layout, keys: PublicKeysPort, log: Log): Promise<IpcServer> {
   return ipcServer(layout.publishSocket, {
     calls: validatedCalls(REQUESTS, keys),
     onFault: (error, method) =>

@@ -10,10 +10,10 @@ import { type SecureContext, TLSSocket } from 'node:tls';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import {
   entryMessage,
-  goodbye,
   type LdapMessage,
+  noticeOfDisconnection,
   onePage,
-  PAGES,
+  PAGED_RESULTS,
   RESULT,
   type ResultCode,
   readMessage,
@@ -28,10 +28,10 @@ const IDLE_MS = 60_000;
 /** From the first octet of a message to its last one, and for a handshake. */
 const MESSAGE_MS = 10_000;
 /** Wants referrals as entries; there are none. */
-const MANAGE_REFERRALS = '2.16.840.1.113730.3.4.2';
-const CONTROLS = [PAGES, MANAGE_REFERRALS];
+const MANAGE_DSA_IT = '2.16.840.1.113730.3.4.2';
+const CONTROLS = [PAGED_RESULTS, MANAGE_DSA_IT];
 
-export interface ConversationParts {
+export interface ConnectionDeps {
   readonly search: Search;
   /** Null: there is no certificate. */
   readonly secureContext: () => SecureContext | null;
@@ -40,10 +40,14 @@ export interface ConversationParts {
 type Next = 'go-on' | 'start-tls' | 'end';
 
 /** Resolves when the connection has ended, however it did. `encrypted`: TLS from the first octet on. */
-export async function converse(plain: Socket, parts: ConversationParts, encrypted: boolean): Promise<void> {
-  const conversation = new Conversation(plain, parts);
+export async function serveConnection(
+  plain: Socket,
+  deps: ConnectionDeps,
+  encrypted: boolean,
+): Promise<void> {
+  const conversation = new LdapConnection(plain, deps);
   try {
-    await (encrypted ? conversation.encrypted() : conversation.talk(plain));
+    await (encrypted ? conversation.encrypted() : conversation.serve(plain));
   } catch (error) {
     if (!plain.destroyed) throw error; // Else it broke.
   } finally {
@@ -51,15 +55,15 @@ export async function converse(plain: Socket, parts: ConversationParts, encrypte
   }
 }
 
-class Conversation {
+class LdapConnection {
   readonly #plain: Socket;
-  readonly #parts: ConversationParts;
+  readonly #deps: ConnectionDeps;
   readonly #closed = new AbortController();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(plain: Socket, parts: ConversationParts) {
+  constructor(plain: Socket, deps: ConnectionDeps) {
     this.#plain = plain;
-    this.#parts = parts;
+    this.#deps = deps;
     plain.setNoDelay(true);
     plain.on('error', () => plain.destroy());
     plain.on('close', () => this.#closed.abort());
@@ -71,51 +75,51 @@ class Conversation {
   }
 
   async encrypted(): Promise<void> {
-    this.#within(MESSAGE_MS);
-    const secureContext = this.#parts.secureContext();
+    this.#setTimeout(MESSAGE_MS);
+    const secureContext = this.#deps.secureContext();
     if (secureContext === null) return;
     const secured = new TLSSocket(this.#plain, { isServer: true, secureContext });
     secured.on('error', () => this.#plain.destroy());
     await once(secured, 'secure', { signal: this.#closed.signal });
-    await this.talk(secured);
+    await this.serve(secured);
     secured.end();
   }
 
-  async talk(socket: Socket): Promise<void> {
-    let octets = Buffer.alloc(0);
-    this.#within(IDLE_MS);
+  async serve(socket: Socket): Promise<void> {
+    let bytes = Buffer.alloc(0);
+    this.#setTimeout(IDLE_MS);
     for await (const piece of socket as AsyncIterable<Buffer>) {
-      if (octets.length === 0) this.#within(MESSAGE_MS);
-      octets = Buffer.concat([octets, piece]);
+      if (bytes.length === 0) this.#setTimeout(MESSAGE_MS);
+      bytes = Buffer.concat([bytes, piece]);
       try {
         for (
-          let size = sizeOfMessage(octets);
-          size !== null && size <= octets.length;
-          size = sizeOfMessage(octets)
+          let size = sizeOfMessage(bytes);
+          size !== null && size <= bytes.length;
+          size = sizeOfMessage(bytes)
         ) {
-          const message = readMessage(octets.subarray(0, size));
-          octets = octets.subarray(size);
-          this.#within(IDLE_MS);
-          const next = await this.#answer(socket, message);
+          const message = readMessage(bytes.subarray(0, size));
+          bytes = bytes.subarray(size);
+          this.#setTimeout(IDLE_MS);
+          const next = await this.#respond(socket, message);
           if (next === 'end') return;
           if (next === 'start-tls') {
             // What was sent in clear behind the request must not be taken for encrypted.
-            if (octets.length === 0) await this.encrypted();
+            if (bytes.length === 0) await this.encrypted();
             return; // Leaving the loop closes the connection.
           }
-          this.#within(octets.length === 0 ? IDLE_MS : MESSAGE_MS);
+          this.#setTimeout(bytes.length === 0 ? IDLE_MS : MESSAGE_MS);
         }
       } catch (error) {
         if (!(error instanceof Asn1Error)) throw error;
-        socket.end(goodbye(RESULT.protocolError, 'not understood'));
+        socket.end(noticeOfDisconnection(RESULT.protocolError, 'not understood'));
         return;
       }
     }
   }
 
-  async #answer(socket: Socket, { id, request, answer, controls }: LdapMessage): Promise<Next> {
+  async #respond(socket: Socket, { id, request, answer: result, controls }: LdapMessage): Promise<Next> {
     const end = async (code: ResultCode, detail = ''): Promise<Next> => {
-      await this.#send(socket, resultMessage(id, answer, code, detail));
+      await this.#send(socket, resultMessage(id, result, code, detail));
       return 'go-on';
     };
     if (request.kind === 'unbind') return 'end';
@@ -132,16 +136,16 @@ class Conversation {
         if (request.name !== '') return end(RESULT.unwillingToPerform, 'a name needs a password'); // RFC 4513 §5.1.2
         return end(RESULT.success);
       case 'extended': {
-        const possible = !(socket instanceof TLSSocket) && this.#parts.secureContext() !== null;
+        const possible = !(socket instanceof TLSSocket) && this.#deps.secureContext() !== null;
         if (request.name !== START_TLS || !possible) return end(RESULT.protocolError, 'not possible here');
         await end(RESULT.success);
         return 'start-tls';
       }
       case 'search': {
-        const { code, detail, entries } = await this.#parts.search(request, this.#plain.remoteAddress ?? '');
+        const { code, detail, entries } = await this.#deps.search(request, this.#plain.remoteAddress ?? '');
         for (const entry of entries) await this.#send(socket, entryMessage(id, entry));
-        const paged = controls.some(({ type }) => type === PAGES) ? [onePage()] : [];
-        await this.#send(socket, resultMessage(id, answer, code, detail, paged));
+        const paged = controls.some(({ type }) => type === PAGED_RESULTS) ? [onePage()] : [];
+        await this.#send(socket, resultMessage(id, result, code, detail, paged));
         return 'go-on';
       }
     }
@@ -151,7 +155,7 @@ class Conversation {
     if (!socket.write(message)) await once(socket, 'drain', { signal: this.#closed.signal });
   }
 
-  #within(ms: number): void {
+  #setTimeout(ms: number): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#plain.destroy(), ms);
   }

@@ -10,7 +10,7 @@ import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
 import type { PublishedKey, PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
 import type { Entry } from './message.ts';
-import { nameBelow } from './names.ts';
+import { childDn } from './names.ts';
 
 type Attributes = Entry['attributes'];
 
@@ -21,7 +21,7 @@ export function entryOfPerson(
   const classes = ['top', 'person', 'organizationalPerson', 'inetOrgPerson'];
   const called = name === '' ? address : name;
   return {
-    dn: nameBelow('mail', address, parent),
+    dn: childDn('mail', address, parent),
     attributes: [
       ['objectClass', openPgp === null ? classes : [...classes, 'pgpKeyInfo']],
       ['cn', [called]],
@@ -38,7 +38,7 @@ export function entryOfPerson(
 export function entryOfKey(key: PublishedKey, parent: string): Entry {
   const [fingerprint = ''] = key.fingerprints;
   return {
-    dn: nameBelow('gpgFingerprint', fingerprint.toUpperCase(), parent),
+    dn: childDn('gpgFingerprint', fingerprint.toUpperCase(), parent),
     attributes: [['objectClass', ['top', 'pgpKeyInfo']], ...attributesOfKey(key)],
   };
 }

@@ -21,8 +21,8 @@ export type Filter =
 /** By the name of the attribute in lower case, without options. */
 export type Values = (attribute: string) => readonly (string | Uint8Array)[];
 
-export const textOf = (octets: Uint8Array): string =>
-  Buffer.from(octets.buffer, octets.byteOffset, octets.length).toString('utf8');
+export const decodeUtf8 = (bytes: Uint8Array): string =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
 
 /** `userCertificate;binary` and `USERCERTIFICATE` are the same attribute. */
 export const attributeName = (description: string): string =>
@@ -33,7 +33,7 @@ export function readFilter(element: BerElement): Filter {
   const inside = element.constructed ? element.children() : null;
   const assertion = (): { attribute: string; value: string } => {
     if (inside === null) throw new Asn1Error('malformed', 'an assertion has two parts');
-    return { attribute: attributeName(textOf(inside.octets())), value: textOf(inside.octets()) };
+    return { attribute: attributeName(decodeUtf8(inside.octets())), value: decodeUtf8(inside.octets()) };
   };
   switch (element.tag & 0x1f) {
     case 0:
@@ -54,7 +54,7 @@ export function readFilter(element: BerElement): Filter {
     case 6:
       return { kind: 'never' };
     case 7:
-      return { kind: 'present', attribute: attributeName(textOf(element.octets())) };
+      return { kind: 'present', attribute: attributeName(decodeUtf8(element.octets())) };
     case 9:
       return readExtensible(element);
     default:
@@ -64,13 +64,13 @@ export function readFilter(element: BerElement): Filter {
 
 function readSubstrings(element: BerElement): Filter {
   const inside = element.children();
-  const attribute = attributeName(textOf(inside.octets()));
+  const attribute = attributeName(decodeUtf8(inside.octets()));
   const pieces: string[] = [];
   const list = inside.sequence();
   while (!list.atEnd) {
     const piece = list.next();
     if (pieces.length === 0 && !piece.isContext(0)) pieces.push('');
-    pieces.push(textOf(piece.octets()));
+    pieces.push(decodeUtf8(piece.octets()));
     if (list.atEnd && !piece.isContext(2)) pieces.push('');
   }
   return { kind: 'like', attribute, pieces };
@@ -83,7 +83,11 @@ function readExtensible(element: BerElement): Filter {
   const type = inside.optionalContext(2);
   const value = inside.optionalContext(3);
   if (type === null || value === null) return { kind: 'never' };
-  return { kind: 'equal', attribute: attributeName(textOf(type.octets())), value: textOf(value.octets()) };
+  return {
+    kind: 'equal',
+    attribute: attributeName(decodeUtf8(type.octets())),
+    value: decodeUtf8(value.octets()),
+  };
 }
 
 /** Text is compared without regard to case, as all attributes here want it (RFC 4519, RFC 4524). */

@@ -13,7 +13,7 @@ import {
   tlv,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { type Filter, readFilter, textOf } from './filter.ts';
+import { decodeUtf8, type Filter, readFilter } from './filter.ts';
 
 /** A search for all of a partner's 20 colleagues has 3 KB. */
 const MESSAGE_BYTES_MAX = 16 * 1024;
@@ -123,14 +123,14 @@ function requestOf(operation: BerElement): LdapRequest {
   switch (operation.tag & 0x1f) {
     case OPERATION.bind: {
       const inside = operation.children();
-      const [version, name] = [inside.number(), textOf(inside.octets())];
+      const [version, name] = [inside.number(), decodeUtf8(inside.octets())];
       const simple = inside.optionalContext(0);
-      return { kind: 'bind', version, name, password: simple && textOf(simple.octets()) };
+      return { kind: 'bind', version, name, password: simple && decodeUtf8(simple.octets()) };
     }
     case OPERATION.search:
       return readSearch(operation.children());
     case OPERATION.extended:
-      return { kind: 'extended', name: textOf(operation.children().next().octets()) };
+      return { kind: 'extended', name: decodeUtf8(operation.children().next().octets()) };
     case OPERATION.unbind:
       return { kind: 'unbind' };
     case OPERATION.abandon:
@@ -147,7 +147,7 @@ function requestOf(operation: BerElement): LdapRequest {
 }
 
 function readSearch(inside: BerCursor): SearchRequest {
-  const base = textOf(inside.octets());
+  const base = decodeUtf8(inside.octets());
   const scope = inside.next(TAG.enumerated).number() === 0 ? 'base' : 'below';
   inside.next(TAG.enumerated); // There are no aliases.
   const sizeLimit = inside.number();
@@ -156,7 +156,7 @@ function readSearch(inside: BerCursor): SearchRequest {
   const filter = readFilter(inside.next());
   const attributes: string[] = [];
   const list = inside.sequence();
-  while (!list.atEnd) attributes.push(textOf(list.octets()));
+  while (!list.atEnd) attributes.push(decodeUtf8(list.octets()));
   return { kind: 'search', base, scope, sizeLimit, typesOnly, filter, attributes };
 }
 
@@ -164,7 +164,7 @@ function readControls(list: BerCursor): LdapMessage['controls'] {
   const controls: { type: string; critical: boolean }[] = [];
   while (!list.atEnd) {
     const control = list.sequence();
-    const type = textOf(control.octets());
+    const type = decodeUtf8(control.octets());
     controls.push({ type, critical: control.optional(TAG.boolean)?.boolean() ?? false });
   }
   return controls;
@@ -192,19 +192,19 @@ export interface Entry {
 
 export function entryMessage(id: number, { dn, attributes }: Entry): Buffer {
   const list = attributes.map(([name, values]) => {
-    const octets = values.map((value) => (typeof value === 'string' ? text(value) : octetString(value)));
-    return sequence(text(name), set(...octets));
+    const bytes = values.map((value) => (typeof value === 'string' ? text(value) : octetString(value)));
+    return sequence(text(name), set(...bytes));
   });
   return encodeDer(sequence(integer(id), tlv(0x64, text(dn), sequence(...list))));
 }
 
 /** Everything is on one page (RFC 2696 §2). */
-export const PAGES = '1.2.840.113556.1.4.319';
+export const PAGED_RESULTS = '1.2.840.113556.1.4.319';
 export const onePage = (): Der =>
-  sequence(text(PAGES), boolean(false), octetString(sequence(integer(0), octetString())));
+  sequence(text(PAGED_RESULTS), boolean(false), octetString(sequence(integer(0), octetString())));
 
 /** Told before the server hangs up on who does not speak LDAP (§4.4.1). */
-export function goodbye(code: ResultCode, detail: string): Buffer {
+export function noticeOfDisconnection(code: ResultCode, detail: string): Buffer {
   const name = tlv(0x8a, Buffer.from('1.3.6.1.4.1.1466.20036', 'latin1'));
   return encodeDer(sequence(integer(0), tlv(0x78, enumerated(code), text(''), text(detail), name)));
 }

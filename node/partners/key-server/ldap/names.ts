@@ -6,7 +6,7 @@
 /** Where the tree hangs for who names no base. */
 export const SUFFIX = 'o=keys';
 
-export interface FirstPart {
+export interface Rdn {
   /** Lower case. */
   readonly type: string;
   readonly value: string;
@@ -15,7 +15,7 @@ export interface FirstPart {
 }
 
 /** Null for the root. */
-export function firstPartOf(name: string): FirstPart | null {
+export function parseFirstRdn(name: string): Rdn | null {
   const [whole, type = '', written = ''] = /^\s*([\w.-]+)\s*=\s*((?:\\.|[^\\,])*)/su.exec(name) ?? [];
   if (whole === undefined) return null;
   const parent = name.slice(whole.length).replace(/^,\s*/, '');
@@ -28,5 +28,5 @@ const unescaped = (written: string): string =>
     character === undefined ? Buffer.from(whole.replaceAll('\\', ''), 'hex').toString('utf8') : character,
   );
 
-export const nameBelow = (type: string, value: string, parent: string): string =>
+export const childDn = (type: string, value: string, parent: string): string =>
   `${type}=${value.replace(/^[ #]|[ ]$|[\\,+"<>;=]/g, '\\$&')},${parent === '' ? SUFFIX : parent}`;

@@ -5,86 +5,86 @@
  * Mail programs put a star behind what was typed (`mail=jo@example.org*`) or before it; an address is whole with it, too.
  */
 import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
-import type { Found, KeySource } from '#node/partners/key-server/lookup/rate-limit.ts';
+import type { KeySource, LookupResult } from '#node/partners/key-server/lookup/rate-limit.ts';
 import { entryOfKey, entryOfPerson } from './entries.ts';
 import { attributeName, type Filter, matches } from './filter.ts';
 import { type Entry, RESULT, type ResultCode, type SearchRequest } from './message.ts';
-import { firstPartOf } from './names.ts';
+import { parseFirstRdn } from './names.ts';
 import { rootEntry, serverEntry } from './server-entries.ts';
 
 /** A partner's mail to several people of ours; more are asked for one after the other. */
-const QUESTIONS_MAX = 20;
+const QUERIES_MAX = 20;
 
 const KEY_IDS = new Set(['pgpcertid', 'gpgfingerprint', 'gpgsubfingerprint', 'gpgsubcertid']);
 const ID = /^(?:0x)?([0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/i;
 
-export interface SearchEnd {
+export interface SearchResult {
   readonly code: ResultCode;
   readonly detail: string;
   readonly entries: readonly Entry[];
 }
 
-export type Search = (request: SearchRequest, client: string) => Promise<SearchEnd>;
+export type Search = (request: SearchRequest, client: string) => Promise<SearchResult>;
 
 /** `tls`: StartTLS is possible. */
 export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Search {
-  const find = async (client: string, question: Question, parent: string): Promise<Found<Entry>> =>
+  const find = async (client: string, query: Query, parent: string): Promise<LookupResult<Entry>> =>
     lookUp(client, async () => {
-      if ('id' in question) {
-        const key = await keys.ofKey({ id: question.id });
+      if ('id' in query) {
+        const key = await keys.ofKey({ id: query.id });
         return key && entryOfKey(key, parent);
       }
-      const person = await keys.ofAddress({ address: question.address });
+      const person = await keys.ofAddress({ address: query.address });
       return person && entryOfPerson(person, parent);
     });
 
   return async ({ base, scope, sizeLimit, typesOnly, filter, attributes }, client) => {
-    const place = firstPartOf(base);
-    const named = place && questionOf(place.type, place.value); // The entry of a person or key.
+    const place = parseFirstRdn(base);
+    const named = place && parseQuery(place.type, place.value); // The entry of a person or key.
     if (scope === 'base' && !named) {
       const entry = place === null ? rootEntry(tls) : serverEntry(base, place);
-      return ended(fits(entry, filter) ? [chosen(entry, attributes, typesOnly)] : []);
+      return ended(matchesFilter(entry, filter) ? [selectAttributes(entry, attributes, typesOnly)] : []);
     }
     // An entry has nothing below it.
-    const questions = named ? [named] : questionsOf(filter);
-    if (questions.length > QUESTIONS_MAX)
-      return failed(RESULT.adminLimitExceeded, `ask for ${QUESTIONS_MAX} people at once`);
+    const queries = named ? [named] : queriesOf(filter);
+    if (queries.length > QUERIES_MAX)
+      return failed(RESULT.adminLimitExceeded, `ask for ${QUERIES_MAX} people at once`);
     const parent = named ? (place?.parent ?? '') : base;
-    const answers = await Promise.all(questions.map((question) => find(client, question, parent)));
+    const answers = await Promise.all(queries.map((query) => find(client, query, parent)));
     if (answers.some(({ kind }) => kind === 'unavailable'))
       return failed(RESULT.unavailable, 'not available at the moment');
     if (answers.some(({ kind }) => kind === 'too-many'))
       return failed(RESULT.busy, 'too many questions from your address: ask again later');
-    const found = answers.flatMap((answer) => (answer.kind === 'found' ? [answer.value] : []));
-    const fitting = found.filter((entry) => fits(entry, filter));
-    const limit = sizeLimit > 0 && fitting.length > sizeLimit ? sizeLimit : fitting.length;
-    const entries = fitting.slice(0, limit).map((entry) => chosen(entry, attributes, typesOnly));
-    return limit < fitting.length ? { ...ended(entries), code: RESULT.sizeLimitExceeded } : ended(entries);
+    const found = answers.flatMap((result) => (result.kind === 'found' ? [result.value] : []));
+    const matching = found.filter((entry) => matchesFilter(entry, filter));
+    const limit = sizeLimit > 0 && matching.length > sizeLimit ? sizeLimit : matching.length;
+    const entries = matching.slice(0, limit).map((entry) => selectAttributes(entry, attributes, typesOnly));
+    return limit < matching.length ? { ...ended(entries), code: RESULT.sizeLimitExceeded } : ended(entries);
   };
 }
 
-const ended = (entries: readonly Entry[]): SearchEnd => ({ code: RESULT.success, detail: '', entries });
-const failed = (code: ResultCode, detail: string): SearchEnd => ({ code, detail, entries: [] });
+const ended = (entries: readonly Entry[]): SearchResult => ({ code: RESULT.success, detail: '', entries });
+const failed = (code: ResultCode, detail: string): SearchResult => ({ code, detail, entries: [] });
 
-type Question = { readonly address: string } | { readonly id: string };
+type Query = { readonly address: string } | { readonly id: string };
 
 /** Each once. */
-function questionsOf(filter: Filter): Question[] {
-  const found = new Map<string, Question>();
-  const look = (part: Filter): void => {
-    if (part.kind === 'and' || part.kind === 'or') for (const one of part.parts) look(one);
-    else if (part.kind === 'not') look(part.part);
+function queriesOf(filter: Filter): Query[] {
+  const found = new Map<string, Query>();
+  const visit = (part: Filter): void => {
+    if (part.kind === 'and' || part.kind === 'or') for (const one of part.parts) visit(one);
+    else if (part.kind === 'not') visit(part.part);
     else if (part.kind === 'equal' || part.kind === 'like') {
       const pieces = part.kind === 'equal' ? [part.value] : part.pieces.filter((piece) => piece !== '');
-      const question = pieces.length === 1 ? questionOf(part.attribute, pieces[0] as string) : null;
-      if (question) found.set(JSON.stringify(question), question);
+      const query = pieces.length === 1 ? parseQuery(part.attribute, pieces[0] as string) : null;
+      if (query) found.set(JSON.stringify(query), query);
     }
   };
-  look(filter);
+  visit(filter);
   return [...found.values()];
 }
 
-function questionOf(attribute: string, value: string): Question | null {
+function parseQuery(attribute: string, value: string): Query | null {
   const [, id] = KEY_IDS.has(attribute) ? (ID.exec(value) ?? []) : [];
   if (id !== undefined) return { id: id.toLowerCase() };
   const address = addressOfUserId(value.trim());
@@ -94,13 +94,13 @@ function questionOf(attribute: string, value: string): Question | null {
 /** Other names of attributes (RFC 4519, RFC 4524). */
 const ALIASES: Readonly<Record<string, string>> = { rfc822mailbox: 'mail', commonname: 'cn', surname: 'sn' };
 
-function fits({ attributes }: Entry, filter: Filter): boolean {
+function matchesFilter({ attributes }: Entry, filter: Filter): boolean {
   const values = new Map(attributes.map(([name, all]) => [attributeName(name), all]));
   return matches(filter, (attribute) => values.get(ALIASES[attribute] ?? attribute) ?? []);
 }
 
 /** RFC 4511 §4.5.1.8: none and `*` stand for all, `1.1` for none. */
-function chosen({ dn, attributes }: Entry, wanted: readonly string[], typesOnly: boolean): Entry {
+function selectAttributes({ dn, attributes }: Entry, wanted: readonly string[], typesOnly: boolean): Entry {
   const names = new Set(wanted.map(attributeName));
   const all = wanted.length === 0 || names.has('*') || names.has('+');
   const kept = all ? attributes : attributes.filter(([name]) => names.has(attributeName(name)));

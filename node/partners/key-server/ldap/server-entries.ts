@@ -1,7 +1,7 @@
 /** What the directory says of itself: the root (RFC 4512 §5.1), its schema (§4.2), and where OpenPGP keys lie. */
 import type { Entry } from './message.ts';
-import { PAGES } from './message.ts';
-import { type FirstPart, nameBelow, SUFFIX } from './names.ts';
+import { PAGED_RESULTS } from './message.ts';
+import { childDn, type Rdn, SUFFIX } from './names.ts';
 
 export const START_TLS = '1.3.6.1.4.1.1466.20037';
 const SCHEMA = 'cn=Subschema';
@@ -15,14 +15,14 @@ export function rootEntry(tls: boolean): Entry {
       ['namingContexts', [SUFFIX]],
       ['subschemaSubentry', [SCHEMA]],
       ['supportedLDAPVersion', ['3']],
-      ['supportedControl', [PAGES]],
+      ['supportedControl', [PAGED_RESULTS]],
       ...(tls ? ([['supportedExtension', [START_TLS]]] as const) : []),
     ],
   };
 }
 
 /** An entry that is no person's and no key's; whatever else is asked for by name is a place that people are below. */
-export function serverEntry(name: string, { type, value, parent }: FirstPart): Entry {
+export function serverEntry(name: string, { type, value, parent }: Rdn): Entry {
   const called = `${type}=${value}`.toLowerCase();
   if (called === SCHEMA.toLowerCase()) return schemaEntry();
   if (called !== 'cn=pgpserverinfo')
@@ -35,7 +35,7 @@ export function serverEntry(name: string, { type, value, parent }: FirstPart): E
     };
   const below = parent === '' ? SUFFIX : parent;
   return {
-    dn: nameBelow('cn', 'PGPServerInfo', parent),
+    dn: childDn('cn', 'PGPServerInfo', parent),
     attributes: [
       ['objectClass', ['top', 'pgpServerInfo']],
       ['cn', ['PGPServerInfo']],

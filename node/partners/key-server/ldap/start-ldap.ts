@@ -2,7 +2,7 @@
 import { createServer, type Server } from 'node:net';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type ConversationParts, converse } from './connection.ts';
+import { type ConnectionDeps, serveConnection } from './connection.ts';
 
 const CONNECTIONS = { most: 500, perNetwork: 50 };
 
@@ -19,14 +19,14 @@ export interface RunningLdap {
   stop(): Promise<void>;
 }
 
-export async function startLdap(ports: LdapPorts, parts: ConversationParts, log: Log): Promise<RunningLdap> {
+export async function startLdap(ports: LdapPorts, deps: ConnectionDeps, log: Log): Promise<RunningLdap> {
   const connections = new OpenConnections(CONNECTIONS);
 
   async function listen(port: number | undefined, encrypted: boolean): Promise<Server | null> {
     if (port === undefined) return null;
     const server = createServer((socket) => {
       if (!connections.admit(socket)) return;
-      converse(socket, parts, encrypted).catch((error: Error) => {
+      serveConnection(socket, deps, encrypted).catch((error: Error) => {
         log.error({ fault: error.name, at: error.stack?.split('\n')[1]?.trim() }, 'fault in the directory');
         socket.destroy();
       });

@@ -15,7 +15,7 @@ export function publicKeysClient({ publishSocket }: Layout): PublicKeysClient {
     ofWebKeyName: (request) => ipc.call('ofWebKeyName', request),
     ofKey: (request) => ipc.call('ofKey', request),
     isPublished: (request) => ipc.call('isPublished', request),
-    look: (request) => ipc.call('look', request),
+    branding: (request) => ipc.call('branding', request),
     authorities: (request) => ipc.call('authorities', request),
     close: () => ipc.close(),
   };

@@ -7,7 +7,7 @@
  */
 
 import type { Language } from '#domain/kernel/language.ts';
-import type { Look } from '#node/partners/page-kit/branding.ts';
+import type { Branding } from '#node/partners/page-kit/branding.ts';
 
 /** An OpenPGP key as strangers get it. */
 export interface PublishedKey {
@@ -79,7 +79,7 @@ export interface PublicKeysPort {
   /** Whether people of this mail domain are published. */
   isPublished(request: { domain: string }): Promise<boolean>;
   /** Of pages at this host name: the look of the published mail domain that it belongs to; null = of none. */
-  look(request: { host: string; language: Language }): Promise<Look | null>;
+  branding(request: { host: string; language: Language }): Promise<Branding | null>;
   /** Our own authorities with their lists; null when they are those of the revision `known`. */
   authorities(request: { known: number | null }): Promise<PublishedAuthorities | null>;
 }

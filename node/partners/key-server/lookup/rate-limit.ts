@@ -12,7 +12,7 @@ import { networkOf } from '#node/platform/auth/lockout.ts';
 import type { PublicKeysPort } from './port.ts';
 
 /** A number of times that something may happen at once, one more after each `everyMs`. */
-class Allowance {
+class TokenBucket {
   readonly #most: number;
   readonly #everyMs: number;
   /** When the last one that was taken is there again. */
@@ -32,7 +32,7 @@ class Allowance {
     this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + this.#everyMs;
   }
 
-  giveBack(): void {
+  refund(): void {
     this.#fullAtMs -= this.#everyMs;
   }
 }
@@ -41,7 +41,7 @@ class Allowance {
  * A partner's gateway that sends a letter to 200 of our people asks for all of them, each by several ways. Later one a second:
  * more than anybody writes first mails.
  */
-const QUESTIONS = { most: 1000, everyMs: 1000 };
+const QUERIES = { most: 1000, everyMs: 1000 };
 /** As many addresses of us may be wrong or without keys. Later 60 an hour: a list of 100,000 names takes two months. */
 const GUESSES = { most: 100, everyMs: 60_000 };
 /** Of all together: 100 a second, each some tenths of a millisecond of `web`, are a few per cent of one core. */
@@ -50,7 +50,7 @@ const CLIENTS_MAX = 20_000; // About 4 MB; the one that has been silent for long
 /** An answer without a key comes at a multiple of this: what it took to find nothing cannot be seen. */
 const STEP_MS = 50;
 
-export type Found<T> =
+export type LookupResult<T> =
   | { readonly kind: 'found'; readonly value: T }
   | { readonly kind: 'nothing' | 'unavailable' }
   | { readonly kind: 'too-many'; readonly waitMs: number };
@@ -59,19 +59,19 @@ export type Found<T> =
  * `client`: address of who asks. `question` finds a person or key, `wanted` what is asked for of it; null = none. Who asks for
  * the OpenPGP key of somebody who has only a certificate has guessed nothing.
  */
-export interface LookUp {
-  <T>(client: string, question: () => Promise<T | null>): Promise<Found<T>>;
+export interface Lookup {
+  <T>(client: string, query: () => Promise<T | null>): Promise<LookupResult<T>>;
   <P, T>(
     client: string,
-    question: () => Promise<P | null>,
+    query: () => Promise<P | null>,
     wanted: (found: P) => T | null,
-  ): Promise<Found<T>>;
+  ): Promise<LookupResult<T>>;
 }
 
 /** What those need who answer strangers. */
 export interface KeySource {
   readonly keys: PublicKeysPort;
-  readonly lookUp: LookUp;
+  readonly lookUp: Lookup;
 }
 
 interface Clock {
@@ -82,15 +82,17 @@ interface Clock {
 const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => wait(ms) };
 
 /** `onFault`: the inside did not answer. */
-export function lookUps(onFault: (error: Error) => void, clock: Clock = CLOCK): LookUp {
-  const clients = new LRUCache<string, { questions: Allowance; guesses: Allowance }>({ max: CLIENTS_MAX });
-  const all = new Allowance(ALL.most, ALL.everyMs);
+export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {
+  const clients = new LRUCache<string, { questions: TokenBucket; guesses: TokenBucket }>({
+    max: CLIENTS_MAX,
+  });
+  const all = new TokenBucket(ALL.most, ALL.everyMs);
 
-  function clientOf(address: string): { questions: Allowance; guesses: Allowance } {
+  function clientOf(address: string): { questions: TokenBucket; guesses: TokenBucket } {
     const name = networkOf(address);
     const known = clients.get(name) ?? {
-      questions: new Allowance(QUESTIONS.most, QUESTIONS.everyMs),
-      guesses: new Allowance(GUESSES.most, GUESSES.everyMs),
+      questions: new TokenBucket(QUERIES.most, QUERIES.everyMs),
+      guesses: new TokenBucket(GUESSES.most, GUESSES.everyMs),
     };
     clients.set(name, known);
     return known;
@@ -98,24 +100,24 @@ export function lookUps(onFault: (error: Error) => void, clock: Clock = CLOCK): 
 
   return async <P, T>(
     address: string,
-    question: () => Promise<P | null>,
+    query: () => Promise<P | null>,
     wanted: (found: P) => T | null = (found) => found as unknown as T,
-  ): Promise<Found<T>> => {
+  ): Promise<LookupResult<T>> => {
     const startMs = clock.nowMs();
-    const { questions, guesses } = clientOf(address);
-    const allowances = [questions, guesses, all];
-    const waitMs = Math.max(...allowances.map((one) => one.waitMs(startMs)));
+    const { questions: queries, guesses } = clientOf(address);
+    const buckets = [queries, guesses, all];
+    const waitMs = Math.max(...buckets.map((one) => one.waitMs(startMs)));
     if (waitMs > 0) return { kind: 'too-many', waitMs };
-    for (const one of allowances) one.take(startMs);
+    for (const one of buckets) one.take(startMs);
     let known: P | null;
     try {
-      known = await question();
+      known = await query();
     } catch (error) {
-      guesses.giveBack();
+      guesses.refund();
       onFault(error as Error);
       return { kind: 'unavailable' };
     }
-    if (known !== null) guesses.giveBack();
+    if (known !== null) guesses.refund();
     const value = known && wanted(known);
     if (value !== null) return { kind: 'found', value };
     const tookMs = clock.nowMs() - startMs;

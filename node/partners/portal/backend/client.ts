@@ -3,29 +3,29 @@
  * the partner sees as a page, and nothing is lost.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import type { PortalDesk } from '#node/partners/portal/backend/port.ts';
+import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import { IpcError, ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 
 const WAIT_MS = 10_000;
 const RETRY_MS = 200;
 
-export interface DeskClient extends PortalDesk {
+export interface BackendClient extends PortalBackend {
   close(): void;
 }
 
-export function deskClient(socketPath: string): DeskClient {
+export function backendClient(socketPath: string): BackendClient {
   const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
   const unavailable = { kind: 'unavailable' } as const;
 
-  async function call<T>(method: keyof PortalDesk, request: unknown, otherwise: T): Promise<T> {
+  async function call<T>(method: keyof PortalBackend, request: unknown, fallback: T): Promise<T> {
     const untilMs = performance.now() + WAIT_MS;
     for (;;) {
       try {
         return await ipc.call<T>(method, request);
       } catch (error) {
         if (!(error instanceof IpcError)) throw error;
-        if (error.code !== 'disconnected' || performance.now() >= untilMs) return otherwise;
+        if (error.code !== 'disconnected' || performance.now() >= untilMs) return fallback;
         await wait(RETRY_MS);
       }
     }

@@ -8,18 +8,18 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
-import type { Look } from '#node/partners/page-kit/branding.ts';
+import type { Branding } from '#node/partners/page-kit/branding.ts';
 
 /** Name of the listener that an answer comes from, for rules and the trace. */
 export const PORTAL_LISTENER = 'portal';
 
 /** A link before anyone has signed in. */
-export type Opening =
+export type LinkState =
   | { readonly kind: 'unknown' | 'unavailable' }
-  | { readonly kind: 'expired'; readonly look: Look; readonly language: Language }
+  | { readonly kind: 'expired'; readonly branding: Branding; readonly language: Language }
   | {
       readonly kind: 'reply' | 'invitation';
-      readonly look: Look;
+      readonly branding: Branding;
       readonly language: Language;
       /** Whose mail it is about; told on an invitation only, which says it anyway. */
       readonly sender: string;
@@ -29,7 +29,7 @@ export type Opening =
       readonly chosenAtMs: number | null;
     };
 
-export type SignedIn =
+export type SignInResult =
   | { readonly kind: 'signed-in'; readonly session: string; readonly letter: string }
   /** The password is right; a code was mailed, which `confirm` takes with this. */
   | { readonly kind: 'code'; readonly pending: string }
@@ -38,7 +38,7 @@ export type SignedIn =
   | { readonly kind: 'locked'; readonly waitMs: number };
 
 /** `elsewhere`: signed in with the password of an old letter, which must not change the one in force. */
-export type Registered =
+export type PasswordResult =
   | { readonly kind: 'registered' | 'unknown' | 'expired' | 'used' | 'elsewhere' | 'unavailable' }
   | { readonly kind: 'refused'; readonly problem: PasswordProblem };
 
@@ -60,7 +60,7 @@ export type SessionView =
       readonly messageId: string;
       readonly sentAtMs: number;
       readonly language: Language;
-      readonly look: Look;
+      readonly branding: Branding;
       readonly charactersMin: number;
     };
 
@@ -83,15 +83,15 @@ export interface Submission {
   readonly attachments: number;
 }
 
-export interface PortalDesk {
-  open(request: { link: string }): Promise<Opening>;
+export interface PortalBackend {
+  open(request: { link: string }): Promise<LinkState>;
   /** `address`: of the browser, as far as the portal can tell. */
-  signIn(request: { link: string; password: string; address: string }): Promise<SignedIn>;
+  signIn(request: { link: string; password: string; address: string }): Promise<SignInResult>;
   /** Behind the password, where the policy wants a code. */
-  confirm(request: { pending: string; code: string; address: string }): Promise<SignedIn>;
-  register(request: { link: string; password: string }): Promise<Registered>;
+  confirm(request: { pending: string; code: string; address: string }): Promise<SignInResult>;
+  register(request: { link: string; password: string }): Promise<PasswordResult>;
   view(request: { session: string }): Promise<SessionView>;
-  changePassword(request: { session: string; password: string }): Promise<Registered>;
+  changePassword(request: { session: string; password: string }): Promise<PasswordResult>;
   setLanguage(request: { session: string; language: Language }): Promise<void>;
   earlier(request: { session: string }): Promise<readonly EarlierReply[]>;
   /** Ends it on all gateways, whoever has a copy. */

@@ -1,10 +1,10 @@
 /** Signed in: what is answered, the form of the answer, what comes after it, and what was answered before. */
 
 import {
-  answerForm,
+  type ComposeLimits,
+  composeForm,
   type FormProblem,
   problemText,
-  type ReplyLimits,
 } from '#node/partners/page-kit/compose-form.ts';
 import {
   alertBox,
@@ -15,8 +15,8 @@ import {
   withDate,
 } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
-import { sizeText } from '#node/partners/page-kit/texts.ts';
+import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import { formatFileSize } from '#node/partners/page-kit/texts.ts';
 import type { EarlierReply, SessionView } from '#node/partners/portal/backend/port.ts';
 import { portalTexts } from './texts.ts';
 
@@ -29,7 +29,7 @@ export interface ReplyForm {
   readonly problem: FormProblem | null;
 }
 
-export function replyPage(frame: Frame, view: ValidView, limits: ReplyLimits, form: ReplyForm): string {
+export function replyPage(frame: Frame, view: ValidView, limits: ComposeLimits, form: ReplyForm): string {
   const t = portalTexts(frame.language);
   return page(
     frame,
@@ -40,12 +40,12 @@ export function replyPage(frame: Frame, view: ValidView, limits: ReplyLimits, fo
 <dt>${t('common.subject')}</dt><dd>${view.subject}</dd>
 </dl>
 <p class="hint">${t('sentOn')} ${timeOf(frame.language, view.sentAtMs)}</p>
-${answerForm(frame, limits, {
-  ...{ action: `${ownPage(frame, view)}reply`, formToken: view.formToken },
+${composeForm(frame, limits, {
+  ...{ action: `${messageBase(frame, view)}reply`, formToken: view.formToken },
   ...{ letter: view.letter, session: view.name, ended: t('outcomes.ended.text') },
   ...{ submission: form.submission, message: form.message },
 })}
-${ways(frame, view)}`,
+${accountNav(frame, view)}`,
   );
 }
 
@@ -56,29 +56,29 @@ export function sentPage(frame: Frame, view: ValidView): string {
     frame,
     t('sentTitle'),
     html`<p role="status" data-draft="ended">${t('sentText', { sender, recipient })}</p>
-<p><a href="${ownPage(frame, view)}reply">${t('another')}</a></p>
-${ways(frame, view)}`,
+<p><a href="${messageBase(frame, view)}reply">${t('another')}</a></p>
+${accountNav(frame, view)}`,
   );
 }
 
 export function earlierPage(frame: Frame, view: ValidView, replies: readonly EarlierReply[]): string {
   const t = portalTexts(frame.language);
   const rows = replies.toReversed().map(({ atMs, attachments: count, sizeBytes }) => {
-    const text = t('earlierRow', { count, size: sizeText(frame.language, sizeBytes) });
+    const text = t('earlierRow', { count, size: formatFileSize(frame.language, sizeBytes) });
     return html`<li>${withDate(frame.language, text, atMs)}</li>`;
   });
   return page(
     frame,
     t('earlierTitle'),
     html`${rows.length === 0 ? html`<p>${t('earlierNone')}</p>` : html`<ul>${rows}</ul>`}
-<p><a href="${ownPage(frame, view)}reply">${t('back')}</a></p>
-${ways(frame, view)}`,
+<p><a href="${messageBase(frame, view)}reply">${t('back')}</a></p>
+${accountNav(frame, view)}`,
   );
 }
 
 export function changePage(frame: Frame, form: PasswordForm): string {
   const t = portalTexts(frame.language);
-  return chooseForm(
+  return choosePasswordPage(
     frame,
     { title: t('common.changePasswordTitle'), lead: t('changeLead'), button: t('common.changePassword') },
     form,
@@ -86,11 +86,12 @@ export function changePage(frame: Frame, form: PasswordForm): string {
 }
 
 /** The base URL of this message's pages. */
-const ownPage = ({ root }: Frame, { letter }: ValidView): string => `${root}letter/${letter}/`;
+const messageBase = ({ root }: Frame, { letter: messageKey }: ValidView): string =>
+  `${root}letter/${messageKey}/`;
 
-function ways(frame: Frame, view: ValidView): Html {
+function accountNav(frame: Frame, view: ValidView): Html {
   const t = portalTexts(frame.language);
-  const own = ownPage(frame, view);
+  const own = messageBase(frame, view);
   return html`<nav class="ways">
 <a href="${own}earlier">${t('earlierTitle')}</a>
 <a href="${own}password">${t('common.changePasswordTitle')}</a>

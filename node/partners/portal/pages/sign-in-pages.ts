@@ -2,17 +2,17 @@
 
 import { alertBox, type Frame, page, unsentText, withDate } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
-import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { lockedText } from '#node/partners/page-kit/texts.ts';
 import { portalTexts } from './texts.ts';
 
-export type SignInTrouble = { readonly kind: 'wrong' } | { readonly kind: 'locked'; readonly waitMs: number };
+export type SignInError = { readonly kind: 'wrong' } | { readonly kind: 'locked'; readonly waitMs: number };
 
 /** `chosenAtMs`: when the partner chose another password than the one that the letter opens with. */
 export function signInPage(
   frame: Frame,
   { chosenAtMs }: { readonly chosenAtMs: number | null },
-  trouble: SignInTrouble | null,
+  problem: SignInError | null,
 ): string {
   const t = portalTexts(frame.language);
 
@@ -21,7 +21,7 @@ export function signInPage(
   return page(
     frame,
     t('signInTitle'),
-    html`${trouble === null ? null : alertBox(troubleText(frame, trouble, t('wrongPassword')))}
+    html`${problem === null ? null : alertBox(signInErrorText(frame, problem, t('wrongPassword')))}
 <p>${lead}</p>
 <form method="post" class="stack">
 <label for="password">${t('common.password')}</label>
@@ -33,12 +33,12 @@ export function signInPage(
 }
 
 /** Behind the password: the code that was mailed. `pending`: what the desk wants back with it. */
-export function codePage(frame: Frame, pending: string, trouble: SignInTrouble | null): string {
+export function codePage(frame: Frame, pending: string, problem: SignInError | null): string {
   const t = portalTexts(frame.language);
   return page(
     frame,
     t('codeTitle'),
-    html`${trouble === null ? null : alertBox(troubleText(frame, trouble, t('wrongCode')))}
+    html`${problem === null ? null : alertBox(signInErrorText(frame, problem, t('wrongCode')))}
 <p>${t('codeLead')}</p>
 <form method="post" action="${frame.root}code" class="stack">
 <input type="hidden" name="pending" value="${pending}">
@@ -49,21 +49,21 @@ export function codePage(frame: Frame, pending: string, trouble: SignInTrouble |
   );
 }
 
-const troubleText = ({ language }: Frame, trouble: SignInTrouble, wrongText: string): string =>
-  trouble.kind === 'locked' ? lockedText(language, trouble.waitMs) : wrongText;
+const signInErrorText = ({ language }: Frame, problem: SignInError, wrongText: string): string =>
+  problem.kind === 'locked' ? lockedText(language, problem.waitMs) : wrongText;
 
 /** `sender` wrote the message that is waiting for a password. */
 export function invitationPage(frame: Frame, sender: string, form: PasswordForm): string {
   const t = portalTexts(frame.language);
   const lead = t('inviteLead', { sender });
-  return chooseForm(
+  return choosePasswordPage(
     frame,
     { title: t('common.choosePasswordTitle'), lead, button: t('common.choosePassword') },
     form,
   );
 }
 
-export type DeadEnd =
+export type Outcome =
   | 'unknown'
   | 'expired'
   | 'codeExpired'
@@ -77,12 +77,12 @@ export type DeadEnd =
   | 'ended';
 
 /** With these the session is over, and what was typed in it. */
-const ENDS: readonly DeadEnd[] = ['signedOut', 'ended', 'changed'];
+const SESSION_ENDING: readonly Outcome[] = ['signedOut', 'ended', 'changed'];
 
 /** A page with nothing to do on it. `message`: what was written and could not be sent; its writer has no other copy. */
-export function deadEndPage(frame: Frame, kind: DeadEnd, message = ''): string {
+export function outcomePage(frame: Frame, kind: Outcome, message = ''): string {
   const t = portalTexts(frame.language);
-  const attribute = ENDS.includes(kind) ? new Html(' data-draft="ended"') : null;
+  const attribute = SESSION_ENDING.includes(kind) ? new Html(' data-draft="ended"') : null;
   return page(
     frame,
     t(`outcomes.${kind}.title`),

@@ -17,7 +17,7 @@ export function sealedFileAt(folder: string, to: SealedTo, upload: string): stri
 /** What a session asks of the webmail server to bring on its way, or keep, what the partner writes. */
 
 /** The files lie in the session's own folder, sealed and durable; `upload` names them (sealed-uploads.ts). */
-export interface WritingCalls {
+export interface ComposeCalls {
   /** Whether the disk has room for an upload of this size. */
   hasRoom(params: { readonly sizeBytes: number }): boolean;
   /**

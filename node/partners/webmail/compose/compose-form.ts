@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { answerSubject, forwardSubject } from '#domain/mail/answer-subject.ts';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
-import { answeredIn, othersIn } from './contacts.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
+import { otherRecipients, replyRecipients } from './contacts.ts';
 
 const PEOPLE_MAX = 150;
 const SUBJECT_CHARS_MAX = 500;
@@ -12,7 +12,7 @@ const LETTER = /^[ms]\.[A-Za-z0-9._-]{1,200}$/;
 
 /** `all`: an answer to everybody of the organisation. */
 const KINDS = ['new', 'answer', 'all', 'forward'] as const;
-export type WritingKind = (typeof KINDS)[number];
+export type ComposeKind = (typeof KINDS)[number];
 
 const addresses = z.array(z.string().max(320)).max(PEOPLE_MAX);
 const formSchema = z.object({
@@ -25,12 +25,12 @@ const formSchema = z.object({
   message: z.string(),
 });
 
-export type WrittenForm = z.infer<typeof formSchema>;
+export type ComposeForm = z.infer<typeof formSchema>;
 
-export const EMPTY_FORM: WrittenForm = { kind: 'new', about: '', to: [], cc: [], subject: '', message: '' };
+export const EMPTY_FORM: ComposeForm = { kind: 'new', about: '', to: [], cc: [], subject: '', message: '' };
 
 /** Null: no browser sends it. */
-export function readForm(fields: URLSearchParams): WrittenForm | null {
+export function readForm(fields: URLSearchParams): ComposeForm | null {
   const text = (name: string): string => fields.get(name) ?? '';
   const read = formSchema.safeParse({
     kind: text('kind') || 'new',
@@ -44,34 +44,34 @@ export function readForm(fields: URLSearchParams): WrittenForm | null {
   return read.success ? read.data : null;
 }
 
-export const draftOctets = (form: WrittenForm): Buffer => Buffer.from(JSON.stringify({ v: 1, ...form }));
+export const serialiseDraft = (form: ComposeForm): Buffer => Buffer.from(JSON.stringify({ v: 1, ...form }));
 
-export function readDraft(octets: Uint8Array): WrittenForm {
-  return formSchema.parse(JSON.parse(Buffer.from(octets).toString('utf8')));
+export function readDraft(bytes: Uint8Array): ComposeForm {
+  return formSchema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
 }
 
 /** What stands in the form before anything is written. */
-export function beginForm(
-  kind: Exclude<WritingKind, 'new'>,
+export function initialForm(
+  kind: Exclude<ComposeKind, 'new'>,
   about: string,
-  header: LetterHeader,
+  header: MessageHeader,
   own: { readonly address: string; readonly domains: readonly string[] },
   replyTo: readonly string[] = [],
-): WrittenForm {
+): ComposeForm {
   const subject = kind === 'forward' ? forwardSubject(header.subject) : answerSubject(header.subject);
-  const to = kind === 'forward' ? [] : [...answeredIn(header, replyTo, own.domains)];
+  const to = kind === 'forward' ? [] : [...replyRecipients(header, replyTo, own.domains)];
   const isFirst = (one: string): boolean => to.some((first) => addressKey(first) === addressKey(one));
-  const cc = kind === 'all' ? othersIn(header, own).filter((one) => !isFirst(one)) : [];
+  const cc = kind === 'all' ? otherRecipients(header, own).filter((one) => !isFirst(one)) : [];
   return { kind, about, to, cc, subject, message: '' };
 }
 
 /** In front of the writer's own copy. */
 export function sentHeader(
-  { to, cc, subject }: WrittenForm,
+  { to, cc, subject }: ComposeForm,
   writer: string,
   sizeBytes: number,
   files: number,
-): LetterHeader {
+): MessageHeader {
   const people = { from: writer, to: to.join(', '), cc: cc.join(', '), writer };
   return { v: 1, ...people, subject, atMs: Date.now(), sizeBytes, files, messageId: '' };
 }

@@ -4,16 +4,16 @@ import type { SharedSettings } from '#node/partners/webmail/protocol/shared-sett
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { boxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { type Drafts, draftsOf } from './drafts.ts';
-import { type WrittenFiles, writtenFiles } from './sealed-uploads.ts';
+import { type SealedUploads, sealedUploads } from './sealed-uploads.ts';
 
-export interface Writing {
-  readonly files: () => Promise<WrittenFiles>;
+export interface Composer {
+  readonly files: () => Promise<SealedUploads>;
   readonly drafts: Drafts;
   /** Ids of messages of this session that a gateway has; the server may hold its copy a little longer. */
   readonly taken: Set<string>;
 }
 
-export interface WritingStart {
+export interface ComposerConfig {
   /** The sealed files of the mailbox. */
   readonly folder: string;
   /** Where what is written is put for the server to take. */
@@ -23,28 +23,28 @@ export interface WritingStart {
 }
 
 interface Writer {
-  readonly start: WritingStart;
+  readonly start: ComposerConfig;
   readonly parent: ParentCalls;
   readonly privateKey: () => Buffer;
 }
 
-const known = new WeakMap<Writer, Writing>();
+const known = new WeakMap<Writer, Composer>();
 
 /** One for each session. */
-export function writingOf(session: Writer): Writing {
-  const writing = known.get(session) ?? openWriting(session);
-  known.set(session, writing);
-  return writing;
+export function composerOf(session: Writer): Composer {
+  const composer = known.get(session) ?? createComposer(session);
+  known.set(session, composer);
+  return composer;
 }
 
-function openWriting({ start, parent, privateKey }: Writer): Writing {
+function createComposer({ start, parent, privateKey }: Writer): Composer {
   const keys = { gateways: fromBase64Url(start.shared.spoolKey), mailbox: fromBase64Url(start.publicKey) };
-  let opening: Promise<WrittenFiles> | null = null;
-  const files = (): Promise<WrittenFiles> => {
+  let opening: Promise<SealedUploads> | null = null;
+  const files = (): Promise<SealedUploads> => {
     const again = (): void => {
       opening = null; // After a failed sync, or on a disk that was full, it begins anew.
     };
-    opening ??= writtenFiles(start.written, keys, again);
+    opening ??= sealedUploads(start.written, keys, again);
     opening.catch(again);
     return opening;
   };

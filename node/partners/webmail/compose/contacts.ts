@@ -1,7 +1,7 @@
 /** Whom a partner can write to: people of the organisation who have written to her, by name. Pure. */
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 
-export interface Person {
+export interface Contact {
   readonly address: string;
   /** Empty: only the address is known. */
   readonly name: string;
@@ -13,8 +13,8 @@ export const isOfDomains = (address: string, domains: readonly string[]): boolea
   domains.includes(address.slice(address.lastIndexOf('@') + 1).toLowerCase());
 
 /** Each once, who wrote last comes first. `headers`: newest first. */
-export function knownPeople(headers: Iterable<LetterHeader>, domains: readonly string[]): Person[] {
-  const people = new Map<string, Person>();
+export function knownContacts(headers: Iterable<MessageHeader>, domains: readonly string[]): Contact[] {
+  const people = new Map<string, Contact>();
   for (const { from, writer } of headers) {
     const key = writer.toLowerCase();
     if (people.size >= PEOPLE_MAX) break;
@@ -26,8 +26,8 @@ export function knownPeople(headers: Iterable<LetterHeader>, domains: readonly s
 }
 
 /** Who gets the answer to a letter: whom its Reply-To names (RFC 5322 §3.6.2) of the organisation, else its writer. */
-export function answeredIn(
-  { writer }: Pick<LetterHeader, 'writer'>,
+export function replyRecipients(
+  { writer }: Pick<MessageHeader, 'writer'>,
   replyTo: readonly string[],
   domains: readonly string[],
 ): readonly string[] {
@@ -36,8 +36,8 @@ export function answeredIn(
 }
 
 /** Everybody of the organisation whom a letter went to, but its writer and its reader. */
-export function othersIn(
-  { to, cc, writer }: LetterHeader,
+export function otherRecipients(
+  { to, cc, writer }: MessageHeader,
   own: { readonly address: string; readonly domains: readonly string[] },
 ): string[] {
   const left = [writer, own.address].map((one) => one.toLowerCase());

@@ -1,37 +1,32 @@
 /** Drafts of a mailbox: sealed to its key, each change another version, so that what two devices write is told apart. */
 import type { KeyObject } from 'node:crypto';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { openOwnFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { draftOctets, readDraft, type WrittenForm } from './compose-form.ts';
-import type { WrittenFiles } from './sealed-uploads.ts';
+import { type ComposeForm, readDraft, serialiseDraft } from './compose-form.ts';
+import type { SealedUploads } from './sealed-uploads.ts';
 
-export interface DraftPlace {
+export interface DraftRef {
   /** `d.…`; empty: it has never been kept. */
   readonly name: string;
   readonly version: number;
 }
 
-export const NO_DRAFT: DraftPlace = { name: '', version: 0 };
+export const NO_DRAFT: DraftRef = { name: '', version: 0 };
 
 export interface Drafts {
   /** Newest first. */
-  list(): Promise<
-    readonly { readonly place: DraftPlace; readonly atMs: number; readonly form: WrittenForm }[]
-  >;
+  list(): Promise<readonly { readonly place: DraftRef; readonly atMs: number; readonly form: ComposeForm }[]>;
   /** Null: it was sent or removed. */
-  read(name: string): Promise<{ readonly place: DraftPlace; readonly form: WrittenForm } | null>;
+  read(name: string): Promise<{ readonly place: DraftRef; readonly form: ComposeForm } | null>;
   /**
    * `isApart`: the draft was changed, sent or removed elsewhere since `place` was read; this text is kept as another one.
    * Rejects with SpoolError when the disk is full.
    */
-  keep(
-    place: DraftPlace,
-    form: WrittenForm,
-  ): Promise<{ readonly place: DraftPlace; readonly isApart: boolean }>;
+  keep(place: DraftRef, form: ComposeForm): Promise<{ readonly place: DraftRef; readonly isApart: boolean }>;
   remove(name: string): Promise<void>;
 }
 
@@ -41,13 +36,13 @@ export const newUploadId = (): string => newSpoolId('webmail', 1, Date.now()).sp
 export function draftsOf(
   folder: string,
   privateKey: KeyObject,
-  files: () => Promise<WrittenFiles>,
+  files: () => Promise<SealedUploads>,
   parent: ParentCalls,
 ): Drafts {
   const rows = async (): Promise<ItemRow[]> =>
     (await parent.call<readonly ItemRow[]>('items', {})).filter(({ name }) => name.startsWith('d.'));
 
-  async function open(row: ItemRow): Promise<WrittenForm> {
+  async function open(row: ItemRow): Promise<ComposeForm> {
     const file = await openOwnFile(folder, privateKey, row);
     try {
       return readDraft(file.octets.slice(0, file.octets.sizeBytes));
@@ -56,9 +51,9 @@ export function draftsOf(
     }
   }
 
-  async function keepAs({ name, version }: DraftPlace, form: WrittenForm): Promise<DraftPlace | null> {
+  async function keepAs({ name, version }: DraftRef, form: ComposeForm): Promise<DraftRef | null> {
     const upload = newUploadId();
-    const content = draftOctets(form);
+    const content = serialiseDraft(form);
     await (await files()).draft(upload, headerOf(form, content.length), content);
     const kept = await parent.call<number | null>('keepDraft', { name, base: version, upload });
     return kept === null ? null : { name, version: kept };
@@ -96,13 +91,13 @@ export function draftsOf(
   };
 }
 
-function headerOf({ to, cc, subject }: WrittenForm, sizeBytes: number): LetterHeader {
+function headerOf({ to, cc, subject }: ComposeForm, sizeBytes: number): MessageHeader {
   const people = { from: '', to: to.join(', '), cc: cc.join(', '), writer: '' };
   return { v: 1, ...people, subject, atMs: Date.now(), sizeBytes, files: 0, messageId: '' };
 }
 
 /** As the form has it. */
-export function placeIn(fields: URLSearchParams): DraftPlace {
+export function draftRefOf(fields: URLSearchParams): DraftRef {
   const name = fields.get('draft') ?? '';
   const version = Number(fields.get('version') ?? 0);
   return /^d\.[0-9A-HJKMNP-TV-Z]{26}$/.test(name) && Number.isSafeInteger(version) && version > 0

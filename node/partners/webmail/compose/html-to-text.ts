@@ -17,7 +17,7 @@ const BLOCK =
 const QUOTE_DEPTH_MAX = 8;
 const IMAGES_MAX = 100;
 
-export function htmlText(html: string): HtmlText {
+export function htmlToText(html: string): HtmlText {
   const { root, sheet, isCut } = htmlTree(html);
   const writer = new TextWriter(new StyleSheet(sheet));
   writer.element(root, { font: null, keepsSpaces: false });

@@ -9,15 +9,19 @@ import type { Language } from '#domain/kernel/language.ts';
 import { textLines } from '#domain/kernel/text/text-lines.ts';
 import { textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { endingOf } from '#node/formats/pdf/attach.ts';
-import type { EnclosedFile } from '#node/partners/page-kit/message-upload.ts';
-import { dateTimeText } from '#node/partners/page-kit/texts.ts';
-import { letterFiles, type ReadLetter, readLetter } from '#node/partners/webmail/mailbox/message-parts.ts';
+import type { ForwardedFile } from '#node/partners/page-kit/message-upload.ts';
+import { formatTimestamp } from '#node/partners/page-kit/texts.ts';
+import {
+  messageFiles,
+  type ParsedMessage,
+  parseMessage,
+} from '#node/partners/webmail/mailbox/message-parts.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
-import type { WritingKind } from './compose-form.ts';
-import { type HtmlText, htmlText } from './html-to-text.ts';
+import type { ComposeKind } from './compose-form.ts';
+import { type HtmlText, htmlToText } from './html-to-text.ts';
 
 /** The text of a letter below the answer to it, or in a mail that passes it on; as mail programs write it. Pure. */
 interface QuotedLetter {
@@ -31,45 +35,45 @@ interface QuotedLetter {
 /** Longer ones are cut: whoever is answered has the letter. */
 const QUOTE_CHARS_MAX = 100_000;
 
-export function quotedText(language: Language, isForward: boolean, letter: QuotedLetter): string {
+export function quotedText(language: Language, isForward: boolean, message: QuotedLetter): string {
   const t = webmailTexts(language);
-  const { from, date } = letter;
-  const isCut = letter.text.length > QUOTE_CHARS_MAX;
-  const text = `${letter.text.slice(0, QUOTE_CHARS_MAX).replace(/\r\n?/g, '\n').trimEnd()}${isCut ? '\n[…]' : ''}`;
+  const { from, date } = message;
+  const isCut = message.text.length > QUOTE_CHARS_MAX;
+  const text = `${message.text.slice(0, QUOTE_CHARS_MAX).replace(/\r\n?/g, '\n').trimEnd()}${isCut ? '\n[…]' : ''}`;
   if (isForward) {
     const fields = ['from', 'to', 'date', 'subject'] as const;
-    const head = fields.map((field) => `${t(`quote.${field}`)}: ${letter[field]}`).join('\n');
+    const head = fields.map((field) => `${t(`quote.${field}`)}: ${message[field]}`).join('\n');
     return `\n\n---------- ${t('quote.forwarded')} ----------\n${head}\n\n${text}\n`;
   }
   const lines = text.split('\n').map((line) => (line.startsWith('>') ? `>${line}` : `> ${line}`.trimEnd()));
   return `\n\n${t('quote.wrote', { date, from })}\n${lines.join('\n')}\n`;
 }
 
-export interface AboutLetter {
-  readonly header: LetterHeader;
+export interface OriginalMessage {
+  readonly header: MessageHeader;
   /** Where its writer wants answers; empty: where it came from. */
   readonly replyTo: readonly string[];
   readonly references: string;
   /** What goes below the partner's own text. */
   readonly quoted: string;
-  readonly enclosed: readonly EnclosedFile[];
+  readonly enclosed: readonly ForwardedFile[];
   close(): void;
 }
 
 /** To be closed by the caller; null: it is not there any more. */
-export async function aboutLetter(
+export async function loadOriginal(
   mailbox: OpenMailbox,
   name: string,
-  kind: WritingKind,
+  kind: ComposeKind,
   language: Language,
-): Promise<AboutLetter | null> {
-  const letter = await mailbox.letter(name);
-  if (!letter) return null;
+): Promise<OriginalMessage | null> {
+  const message = await mailbox.message(name);
+  if (!message) return null;
   try {
-    const { header, close } = letter;
-    const read = readLetter(letter.octets);
+    const { header, close } = message;
+    const read = parseMessage(message.octets);
     const isForward = kind === 'forward';
-    const date = dateTimeText(language, header.atMs);
+    const date = formatTimestamp(language, header.atMs);
     const texts = read?.content.texts.map((part) => readableText(read.octets, part)) ?? [];
     const text = texts.map((one) => (one.isCut ? `${one.text}\n[…]` : one.text)).join('\n\n');
     const replyTo = parseAddressList(read ? (firstValue(read.entity.header, 'reply-to') ?? '') : '');
@@ -79,22 +83,24 @@ export async function aboutLetter(
       replyTo: replyTo.ok ? replyTo.mailboxes.map(({ address }) => address.text) : [],
       references: references.map(({ value }) => cleanLine(value)).join(' '),
       quoted: quotedText(language, isForward, { ...header, date, text }),
-      enclosed: isForward ? filesOf(read, letter.octets, texts, text.length > QUOTE_CHARS_MAX, language) : [],
+      enclosed: isForward
+        ? filesOf(read, message.octets, texts, text.length > QUOTE_CHARS_MAX, language)
+        : [],
       close,
     };
   } catch (error) {
-    letter.close();
+    message.close();
     throw error;
   }
 }
 
 /** The text that the page shows, without markup. */
-function readableText(octets: Octets, part: MimeEntity): HtmlText {
-  const { text, isCut } = textOf(octets, part);
+function readableText(bytes: Octets, part: MimeEntity): HtmlText {
+  const { text, isCut } = textOf(bytes, part);
   const { value: type, parameters } = part.contentType;
   if (type === 'text/html') {
-    const made = htmlText(text);
-    return { ...made, isCut: isCut || made.isCut };
+    const created = htmlToText(text);
+    return { ...created, isCut: isCut || created.isCut };
   }
   if (parameters.get('format')?.toLowerCase() !== 'flowed') return { text, isCut, images: [] };
   const lines = textLines(text, true, parameters.get('delsp')?.toLowerCase() === 'yes');
@@ -106,15 +112,15 @@ function readableText(octets: Octets, part: MimeEntity): HtmlText {
 
 /** The attachments, the inline images, and the texts if the quote is not complete. What cannot be read goes along as it is. */
 function filesOf(
-  read: ReadLetter | null,
-  octets: Octets,
+  read: ParsedMessage | null,
+  bytes: Octets,
   texts: readonly HtmlText[],
   isQuoteCut: boolean,
   language: Language,
-): EnclosedFile[] {
-  if (!read) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
+): ForwardedFile[] {
+  if (!read) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: bytes.chunks() }];
   const cutTexts = read.content.texts.filter((_, i) => isQuoteCut || texts[i]?.isCut);
-  const files = letterFiles(read, { cutTexts }, language).map(({ name, type, content }) => ({
+  const files = messageFiles(read, { cutTexts }, language).map(({ name, type, content }) => ({
     name,
     type,
     pieces: { [Symbol.iterator]: () => content()[Symbol.iterator]() },

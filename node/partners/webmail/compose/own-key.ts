@@ -8,18 +8,18 @@ export type OwnKeyProblem = 'private' | 'unknown' | 'otherAddress' | 'expired' |
 
 /** Null: mail to `address` can be encrypted with it. */
 export async function ownKeyProblem(
-  octets: Uint8Array,
+  bytes: Uint8Array,
   address: string,
   nowMs: number,
 ): Promise<OwnKeyProblem | null> {
-  const parts = readKeyFile(octets);
+  const parts = readKeyFile(bytes);
   if (parts.some(isPrivate)) return 'private';
-  if (parts.some(({ kind }) => kind === 'openpgp')) return readOpenPgp(octets, address, nowMs);
-  const own = certificatesInFile(octets).filter((certificate) => !isCa(certificate));
+  if (parts.some(({ kind }) => kind === 'openpgp')) return readOpenPgp(bytes, address, nowMs);
+  const own = certificatesInFile(bytes).filter((certificate) => !isCa(certificate));
   if (own.length === 0) return 'unknown';
-  const hers = own.filter((certificate) => names(addressesOf(certificate), address));
-  if (hers.length === 0) return 'otherAddress';
-  const now = hers.filter(({ notBeforeMs, notAfterMs }) => notBeforeMs <= nowMs && nowMs < notAfterMs);
+  const matching = own.filter((certificate) => names(addressesOf(certificate), address));
+  if (matching.length === 0) return 'otherAddress';
+  const now = matching.filter(({ notBeforeMs, notAfterMs }) => notBeforeMs <= nowMs && nowMs < notAfterMs);
   if (now.length === 0) return 'expired';
   return now.some((certificate) => allowsMailUsage(certificate, 'encrypt')) ? null : 'notForMail';
 }
@@ -32,15 +32,15 @@ function isPrivate({ kind, ...part }: KeyFilePart): boolean {
   return kind === 'openpgp' && tag === 5;
 }
 
-async function readOpenPgp(octets: Uint8Array, address: string, atMs: number): Promise<OwnKeyProblem | null> {
+async function readOpenPgp(bytes: Uint8Array, address: string, atMs: number): Promise<OwnKeyProblem | null> {
   // Ten megabytes that a session can do without while nobody brings a key.
   const { importPublicKeys } = await import('#node/formats/crypto/openpgp/public-key.ts');
-  const { keys, refused } = await importPublicKeys(octets, { atMs, selfSignaturesOnly: false });
+  const { keys, refused } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: false });
   if (refused.some(({ reason }) => reason === 'secret-key')) return 'private';
   if (keys.length === 0) return 'unknown';
-  const hers = keys.filter((key) => names(key.addresses, address));
-  if (hers.length === 0) return 'otherAddress';
-  const valid = hers.filter(({ status }) => status === 'valid');
+  const matching = keys.filter((key) => names(key.addresses, address));
+  if (matching.length === 0) return 'otherAddress';
+  const valid = matching.filter(({ status }) => status === 'valid');
   if (valid.length === 0) return 'expired';
   return valid.some(({ usages }) => usages.includes('encrypt')) ? null : 'notForMail';
 }

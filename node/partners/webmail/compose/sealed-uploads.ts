@@ -4,24 +4,24 @@
  */
 
 import { mkdirSync } from 'node:fs';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
-import type { WrittenHeader } from '#domain/partners/webmail/submission.ts';
-import type { AnswerFile } from '#node/partners/page-kit/message-upload.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
+import type { SubmissionHeader } from '#domain/partners/webmail/submission.ts';
+import type { UploadFile } from '#node/partners/page-kit/message-upload.ts';
 import { spoolFile } from '#node/partners/page-kit/message-upload.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type SealedTo, sealedFolder } from './compose-calls.ts';
 
-export interface WrittenFiles {
+export interface SealedUploads {
   /** The headers are asked for at the end. */
   mail(
     upload: string,
-    post: () => WrittenHeader,
-    own: (sizeBytes: number, files: number) => LetterHeader,
-  ): AnswerFile;
+    post: () => SubmissionHeader,
+    own: (sizeBytes: number, files: number) => MessageHeader,
+  ): UploadFile;
   /** Durable when it resolves, as a draft; both reject with SpoolError. */
-  key(upload: string, header: WrittenHeader, content: Uint8Array): Promise<void>;
-  draft(upload: string, header: LetterHeader, content: Uint8Array): Promise<void>;
+  key(upload: string, header: SubmissionHeader, content: Uint8Array): Promise<void>;
+  draft(upload: string, header: MessageHeader, content: Uint8Array): Promise<void>;
 }
 
 interface Keys {
@@ -30,11 +30,11 @@ interface Keys {
   readonly mailbox: Uint8Array;
 }
 
-export async function writtenFiles(
+export async function sealedUploads(
   folder: string,
   keys: Keys,
   onBroken: (error: Error) => void,
-): Promise<WrittenFiles> {
+): Promise<SealedUploads> {
   const spoolOf = (to: SealedTo, key: Uint8Array): Promise<SpoolWriter> => {
     const [incoming, ready, spare] = ['incoming', 'ready', 'spare'].map((part) =>
       sealedFolder(folder, to, part),
@@ -76,7 +76,7 @@ export async function writtenFiles(
   };
 }
 
-async function whole(file: AnswerFile, content: Uint8Array): Promise<void> {
+async function whole(file: UploadFile, content: Uint8Array): Promise<void> {
   await file.push(content);
   await file.commit(0);
 }

@@ -8,12 +8,12 @@ import { randomBytes } from 'node:crypto';
 import { createReadStream, lstatSync, renameSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { readWrittenName, writtenName } from '#domain/partners/webmail/submission.ts';
+import { formatSubmissionName, parseSubmissionName } from '#domain/partners/webmail/submission.ts';
 import { ITEM_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import type { PostBox } from '#node/partners/webmail/store/outbox.ts';
+import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { WritingCalls } from './compose-calls.ts';
+import type { ComposeCalls } from './compose-calls.ts';
 import { sealedFileAt } from './compose-calls.ts';
 
 const COPIES = 4; // To the gateways and to the mailbox, in base64; the latter twice for a moment.
@@ -22,7 +22,7 @@ const TAKEN_MS = 8_000; // Gateways come every second; a browser that waits long
 
 interface Ports {
   readonly store: MailboxStore;
-  readonly posts: PostBox;
+  readonly posts: Outbox;
   /** For moments, on the file system of the store. */
   readonly scratch: string;
   readonly freeBytesMin: number;
@@ -36,16 +36,16 @@ interface Writer {
   readonly keepDays: number;
 }
 
-export function writtenTaker({
+export function submissionReceiver({
   store,
   posts,
   scratch,
   freeBytesMin,
   log,
-}: Ports): (writer: Writer) => WritingCalls {
+}: Ports): (writer: Writer) => ComposeCalls {
   const turns = new Map<string, Promise<unknown>>();
   /** One after the other, of all sessions of a mailbox: two of them may have the same form, or the same draft. */
-  function inTurn<T>(mailbox: string, run: () => Promise<T>): Promise<T> {
+  function serialise<T>(mailbox: string, run: () => Promise<T>): Promise<T> {
     const done = (turns.get(mailbox) ?? Promise.resolve()).then(run);
     const ended = done
       .catch(() => {})
@@ -85,9 +85,9 @@ export function writtenTaker({
         return bavail * bsize - COPIES * sizeBytes >= freeBytesMin;
       },
       async send({ id, upload }) {
-        const post = writtenName({ kind: 'a', id, mailbox });
-        if (readWrittenName(post) === null) throw new Error('not the id of a mail');
-        await inTurn(mailbox, async () => {
+        const post = formatSubmissionName({ kind: 'a', id, mailbox });
+        if (parseSubmissionName(post) === null) throw new Error('not the id of a mail');
+        await serialise(mailbox, async () => {
           const [toGateways, toMailbox] = [
             takeOut(sealedFileAt(folder, 'post', upload)),
             takeOut(sealedFileAt(folder, 'own', upload)),
@@ -104,17 +104,17 @@ export function writtenTaker({
         return posts.whenTaken(post, TAKEN_MS);
       },
       async sendKey({ upload }) {
-        const post = writtenName({ kind: 'k', id: upload, mailbox });
+        const post = formatSubmissionName({ kind: 'k', id: upload, mailbox });
         posts.put(post, takeOut(sealedFileAt(folder, 'post', upload)));
         return posts.whenTaken(post, TAKEN_MS);
       },
       waiting: () =>
         posts.list().flatMap(({ name }) => {
-          const written = readWrittenName(name);
+          const written = parseSubmissionName(name);
           return written?.kind === 'a' && written.mailbox === mailbox ? [written.id] : [];
         }),
       keepDraft: ({ name, base, upload }) =>
-        inTurn(mailbox, async () => {
+        serialise(mailbox, async () => {
           // A catalogue of letters is kept in the same way.
           if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('not the name of a draft');
           const path = takeOut(sealedFileAt(folder, 'own', upload));

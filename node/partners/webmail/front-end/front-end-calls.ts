@@ -6,7 +6,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 
 /** Of a session whose password has not been looked at yet. */
-export interface BegunSession {
+export interface SessionHandle {
   readonly kind: 'begun';
   readonly id: string;
   /** Unix socket of its process. */
@@ -15,7 +15,7 @@ export interface BegunSession {
   readonly key: string;
 }
 
-export interface DoorStart {
+export interface FrontEndConfig {
   readonly address: string;
   readonly port: number;
   /** PEM; null: plain HTTP. */
@@ -24,8 +24,8 @@ export interface DoorStart {
   readonly trustedProxies: readonly string[];
 }
 
-export interface DoorCalls {
-  start(params: Record<never, never>): DoorStart;
+export interface FrontEndCalls {
+  start(params: Record<never, never>): FrontEndConfig;
   /** Null: no gateway has been here yet. */
   shared(params: Record<never, never>): Pick<SharedSettings, 'looks' | 'nameKey'> | null;
   /** An account that does not exist begins as well, and opens with no password. */
@@ -33,13 +33,13 @@ export interface DoorCalls {
     readonly mailbox: string;
     readonly network: string;
   }): Promise<
-    | BegunSession
+    | SessionHandle
     | { readonly kind: 'wait'; readonly waitMs: number }
     | { readonly kind: 'busy' }
     | { readonly kind: 'notReady' }
   >;
   /** `browser`: digest of its cookie. Asked each time: another process for browsers may have let it in. Null: it has ended. */
-  session(params: { readonly browser: string }): BegunSession | null;
+  session(params: { readonly browser: string }): SessionHandle | null;
   /** The password was right, and the browser has a cookie. `before`: the one that it had, whose session ends; or empty. */
   entered(params: { readonly id: string; readonly browser: string; readonly before: string }): void;
   /** The partner has chosen it. */

@@ -12,7 +12,7 @@ import {
   serveStatic,
   UPLOAD_TIMEOUT_MS,
 } from '#node/partners/page-kit/app.ts';
-import { type Frame, PLAIN_LOOK } from '#node/partners/page-kit/frame.ts';
+import { DEFAULT_BRANDING, type Frame } from '#node/partners/page-kit/frame.ts';
 import {
   acceptForms,
   pathOf,
@@ -22,11 +22,11 @@ import {
   sendPage,
 } from '#node/partners/page-kit/http.ts';
 import { readFields } from '#node/partners/page-kit/upload.ts';
-import { textBackPage } from '#node/partners/webmail/pages/compose-pages.ts';
+import { unsentTextPage } from '#node/partners/webmail/pages/compose-pages.ts';
 import {
-  goingOnPage,
   pdfSignInPage,
-  type SignInTrouble,
+  redirectPage,
+  type SignInError,
   signInPage,
   welcomePage,
 } from '#node/partners/webmail/pages/sign-in-pages.ts';
@@ -34,16 +34,16 @@ import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { INVITATION_ROUTE, readInvitation } from '#node/partners/webmail/protocol/invitation-link.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
-import type { BegunSession, DoorCalls, DoorStart } from './front-end-calls.ts';
-import { openSession, passOn } from './session-proxy.ts';
-import { canonicalAddress, hiddenNetwork, mailboxOf, visitors } from './visitor.ts';
+import type { FrontEndCalls, FrontEndConfig, SessionHandle } from './front-end-calls.ts';
+import { openSession, proxyRequest } from './session-proxy.ts';
+import { canonicalAddress, mailboxOf, networkDigest, visitors } from './visitor.ts';
 
 /** At the same time; nobody has signed in, and each may hold some MB. */
 const READ_MAX = 10;
 let reading = 0;
 
 /** A script keeps what it sends, and wants the answer at once. */
-function isWritten({ method, url, headers }: FastifyRequest): boolean {
+function isComposePost({ method, url, headers }: FastifyRequest): boolean {
   const isPage = headers.accept?.includes('text/html') === true;
   const isForm = headers['content-type']?.startsWith('multipart/form-data') === true;
   return (
@@ -51,11 +51,15 @@ function isWritten({ method, url, headers }: FastifyRequest): boolean {
   );
 }
 
-async function giveBack(request: FastifyRequest, reply: FastifyReply, frame: Frame): Promise<FastifyReply> {
+async function returnUnsentText(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  frame: Frame,
+): Promise<FastifyReply> {
   reading += 1;
   try {
     const fields = await readFields(request.raw, request.headers);
-    return sendPage(reply, 401, textBackPage(frame, fields));
+    return sendPage(reply, 401, unsentTextPage(frame, fields));
   } finally {
     reading -= 1;
   }
@@ -76,10 +80,10 @@ const ENDS = [
   ['/too-many-codes', 'tooManyCodes'],
 ] as const;
 
-type Shared = Awaited<ReturnType<DoorCalls['shared']>>;
-type Begun = Awaited<ReturnType<DoorCalls['begin']>>;
+type Shared = Awaited<ReturnType<FrontEndCalls['shared']>>;
+type Begun = Awaited<ReturnType<FrontEndCalls['begin']>>;
 
-export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log): Promise<void> {
+export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, log: Log): Promise<void> {
   const { certificate } = start;
   const isTls = certificate !== null || start.behindTls;
   const app = createPublicApp({
@@ -90,9 +94,9 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
     limits: { bodyLimit: FORM_BYTES_MAX, requestTimeout: UPLOAD_TIMEOUT_MS },
   });
   const { browserOf, mailboxOfPdf, setBrowser, forget, languageOf, setLanguage } = visitors(isTls);
-  const sessionOf = async (request: FastifyRequest): Promise<BegunSession | null> => {
+  const sessionOf = async (request: FastifyRequest): Promise<SessionHandle | null> => {
     const browser = browserOf(request);
-    return browser === '' ? null : parent.call<BegunSession | null>('session', { browser });
+    return browser === '' ? null : parent.call<SessionHandle | null>('session', { browser });
   };
 
   rejectCrossSitePosts(app);
@@ -110,20 +114,20 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
     const language = languageOf(request);
     const shared = await parent.call<Shared>('shared', {});
     const root = rootOf(request);
-    return { language, look: shared?.looks[language] ?? PLAIN_LOOK, root, here };
+    return { language, branding: shared?.looks[language] ?? DEFAULT_BRANDING, root, here };
   }
 
-  async function signInAgain(
+  async function showSignIn(
     request: FastifyRequest,
     reply: FastifyReply,
     form: { address: string; next: string },
     status: number,
-    trouble: SignInTrouble | null,
+    problem: SignInError | null,
   ): Promise<FastifyReply> {
     const isOfPdf = MAILBOX_NAME.test(form.address);
     const here = isOfPdf ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
     const frame = await frameOf(request, here);
-    return sendPage(reply, status, (isOfPdf ? pdfSignInPage : signInPage)(frame, form, trouble));
+    return sendPage(reply, status, (isOfPdf ? pdfSignInPage : signInPage)(frame, form, problem));
   }
 
   async function signIn(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
@@ -134,23 +138,23 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
     const wanted = fields.get('next') ?? '';
     const form = { address: typed, next: NEXT.test(wanted) ? wanted : 'inbox' };
     const shared = await parent.call<Shared>('shared', {});
-    if (!shared) return signInAgain(request, reply, form, 503, { kind: 'notReady' });
+    if (!shared) return showSignIn(request, reply, form, 503, { kind: 'notReady' });
     const begun = await parent.call<Begun>('begin', {
       mailbox: mailboxOf(address, shared.nameKey),
-      network: hiddenNetwork(request.ip, shared.nameKey),
+      network: networkDigest(request.ip, shared.nameKey),
     });
     if (begun.kind === 'wait') {
       reply.header('retry-after', Math.ceil(begun.waitMs / 1000));
-      return signInAgain(request, reply, form, 429, { kind: 'locked', waitMs: begun.waitMs });
+      return showSignIn(request, reply, form, 429, { kind: 'locked', waitMs: begun.waitMs });
     }
-    if (begun.kind !== 'begun') return signInAgain(request, reply, form, 503, begun);
+    if (begun.kind !== 'begun') return showSignIn(request, reply, form, 503, begun);
     const opened = await openSession(begun, {
       ...{ address, password, next: form.next, language: languageOf(request) },
       browser: (request.headers['user-agent'] ?? '').slice(0, 500),
       peer: request.ip,
     });
     if (opened === null)
-      return signInAgain(request, reply, form, 403, { kind: fields.has('invited') ? 'linkUsed' : 'wrong' });
+      return showSignIn(request, reply, form, 403, { kind: fields.has('invited') ? 'linkUsed' : 'wrong' });
     const browser = setBrowser(
       reply,
       randomBytes(32).toString('base64url'),
@@ -161,13 +165,13 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
   }
 
   /** Somebody without a session. */
-  async function arrive(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+  async function serveAnonymous(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const place = pathOf(request).slice(1);
     const next = NEXT.test(place) ? place : 'inbox';
-    if (isFromElsewhere(request))
-      return sendPage(reply, 200, goingOnPage(await frameOf(request, null), next));
+    if (isCrossSiteNavigation(request))
+      return sendPage(reply, 200, redirectPage(await frameOf(request, null), next));
     const isOld = browserOf(request) !== '';
-    return signInAgain(
+    return showSignIn(
       request,
       reply,
       { address: mailboxOfPdf(request), next },
@@ -184,15 +188,15 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
         return sendError(reply, 400);
     });
     forms.get('/', async (request, reply) =>
-      (await sessionOf(request)) ? reply.redirect('./inbox', 303) : arrive(request, reply),
+      (await sessionOf(request)) ? reply.redirect('./inbox', 303) : serveAnonymous(request, reply),
     );
     /** Behind the button of a PDF. */
     forms.get<{ Params: { mailbox: string; letter: string } }>('/pdf/:mailbox/:letter', (request, reply) => {
-      const { mailbox, letter } = request.params;
-      const next = `letters/${letter}`;
+      const { mailbox, letter: message } = request.params;
+      const next = `letters/${message}`;
       const isOne = MAILBOX_NAME.test(mailbox) && NEXT.test(next);
       return isOne
-        ? signInAgain(request, reply, { address: mailbox, next }, 200, null)
+        ? showSignIn(request, reply, { address: mailbox, next }, 200, null)
         : reply.redirect('../../', 303);
     });
     /** Of an invitation. Nothing is opened before the button is pressed: programs that look at links press none. */
@@ -204,7 +208,7 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
     for (const [place, kind] of ENDS)
       forms.get(place, async (request, reply) => {
         forget(reply);
-        return signInAgain(request, reply, { address: '', next: 'inbox' }, 200, { kind });
+        return showSignIn(request, reply, { address: '', next: 'inbox' }, 200, { kind });
       });
     forms.post('/sign-in', signIn);
     forms.post('/language', async (request, reply) => {
@@ -228,10 +232,12 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
       async handler(request, reply) {
         const session = await sessionOf(request);
         if (!session) {
-          if (browserOf(request) === '' || !isWritten(request)) return arrive(request, reply);
-          return giveBack(request, reply, await frameOf(request, null));
+          if (browserOf(request) === '' || !isComposePost(request)) return serveAnonymous(request, reply);
+          return returnUnsentText(request, reply, await frameOf(request, null));
         }
-        return (await passOn(session, languageOf(request), request, reply)) ? reply : arrive(request, reply);
+        return (await proxyRequest(session, languageOf(request), request, reply))
+          ? reply
+          : serveAnonymous(request, reply);
       },
     });
   });
@@ -243,7 +249,7 @@ export async function startDoor(start: DoorStart, parent: ParentCalls, log: Log)
  * A link of another site, as that of a mail in a browser: the browser keeps back the cookie of somebody who is signed in (RFC 6265bis
  * §5.2). A page of ours that goes on to the same place brings it.
  */
-function isFromElsewhere({ method, headers, url }: FastifyRequest): boolean {
+function isCrossSiteNavigation({ method, headers, url }: FastifyRequest): boolean {
   const site = headers['sec-fetch-site'];
   return method === 'GET' && (site === 'cross-site' || site === 'same-site') && !url.includes('?');
 }

@@ -66,5 +66,5 @@ export const mailboxOf = (address: string, nameKey: string): string =>
   // Behind the button of a PDF stands the name itself.
   MAILBOX_NAME.test(address) ? address : hidden(nameKey, addressKey(address));
 
-export const hiddenNetwork = (address: string, nameKey: string): string =>
+export const networkDigest = (address: string, nameKey: string): string =>
   hidden(nameKey, `network ${networkOf(address)}`);

@@ -18,24 +18,24 @@ import {
   type Delivery,
   deliverySchema,
 } from '#node/partners/webmail/protocol/delivery.ts';
-import { type GatewayTime, TIME_FIELD } from '#node/partners/webmail/protocol/gateway-time.ts';
+import { type GatewayTime, TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
 import {
   type SharedSettings,
   sharedSettingsSchema,
 } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { FailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { StoreFull } from '#node/partners/webmail/store/item-files.ts';
-import { isOf, keyMark } from '#node/partners/webmail/store/mailbox-rows.ts';
+import { isReadableBy, keyMark } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { Paired, Pairing } from './pairing.ts';
-import { type PostsParts, servePosts } from './serve-posts.ts';
-import { serveCopies } from './serve-replication.ts';
+import type { Pairing, PairingResult } from './pairing.ts';
+import { type PostsDeps, servePosts } from './serve-posts.ts';
+import { serveReplication } from './serve-replication.ts';
 
 /** Reads what a gateway gives: what it says of the mail, and the sealed octets behind, as they come. */
-const TOLD_BYTES_MAX = 64 * 1024;
+const JSON_HEADER_BYTES_MAX = 64 * 1024;
 
 class DeliveryError extends Error {
   readonly statusCode = 400;
@@ -54,12 +54,12 @@ export async function readDelivery(
     }
   };
   await atLeast(4);
-  const toldBytes = held.readUInt32BE(0);
-  if (toldBytes > TOLD_BYTES_MAX) throw new DeliveryError('not a delivery');
-  await atLeast(4 + toldBytes);
-  const read = deliverySchema.safeParse(jsonOf(held.subarray(4, 4 + toldBytes)));
+  const jsonBytes = held.readUInt32BE(0);
+  if (jsonBytes > JSON_HEADER_BYTES_MAX) throw new DeliveryError('not a delivery');
+  await atLeast(4 + jsonBytes);
+  const read = deliverySchema.safeParse(jsonOf(held.subarray(4, 4 + jsonBytes)));
   if (!read.success) throw new DeliveryError('not a delivery');
-  return { delivery: read.data, rest: following(held.subarray(4 + toldBytes), pieces) };
+  return { delivery: read.data, rest: following(held.subarray(4 + jsonBytes), pieces) };
 }
 
 async function* following(first: Buffer, pieces: AsyncIterator<Buffer>): AsyncGenerator<Uint8Array> {
@@ -79,7 +79,7 @@ const JSON_BYTES_MAX = 16 * 1024 * 1024; // Four logos.
 const PAIR_BYTES_MAX = 4096; // From whoever reaches the port.
 const SEALED = 'application/octet-stream';
 
-const PAIRED: Readonly<Record<Paired, readonly [number, string]>> = {
+const PAIRED: Readonly<Record<PairingResult, readonly [number, string]>> = {
   known: [204, ''],
   paired: [204, ''],
   'no-token': [403, 'this token was used, is older than a day, or is none'],
@@ -87,22 +87,22 @@ const PAIRED: Readonly<Record<Paired, readonly [number, string]>> = {
 };
 
 /** A letter that its sender takes back. */
-export type TakeBack = (mailbox: string, recall: NonNullable<Delivery['recall']>) => Promise<void>;
+export type RecallMessage = (mailbox: string, recall: NonNullable<Delivery['recall']>) => Promise<void>;
 
-export interface LinkParts extends PostsParts {
+export interface LinkDeps extends PostsDeps {
   readonly address: string;
   readonly port: number;
   readonly identity: TlsIdentity;
   readonly pairing: Pairing;
   readonly failed: FailedSignIns;
-  readonly takeBack: TakeBack;
+  readonly recall: RecallMessage;
   readonly time: GatewayTime;
   readonly onSettings: (settings: SharedSettings) => void;
   readonly log: Log;
 }
 
-export async function startLinkServer(parts: LinkParts): Promise<{ stop(): Promise<void> }> {
-  const { identity, pairing, store, log } = parts;
+export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise<void> }> {
+  const { identity, pairing, store, log } = deps;
   const app = fastify({
     https: {
       key: identity.key,
@@ -124,7 +124,7 @@ export async function startLinkServer(parts: LinkParts): Promise<{ stop(): Promi
   );
 
   app.addHook('onRequest', async (request, reply) => {
-    if (pairing.isKnown(certificateOf(request))) parts.time.heard(request.headers[TIME_FIELD]);
+    if (pairing.isKnown(certificateOf(request))) deps.time.heard(request.headers[TIME_HEADER]);
     else if (request.url !== '/pair') return reply.code(403).send('this gateway is not known here\n');
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
@@ -146,7 +146,7 @@ export async function startLinkServer(parts: LinkParts): Promise<{ stop(): Promi
   });
 
   app.put('/settings', async (request, reply) => {
-    parts.onSettings(sharedSettingsSchema.parse(request.body));
+    deps.onSettings(sharedSettingsSchema.parse(request.body));
     return reply.code(204).send();
   });
 
@@ -154,14 +154,14 @@ export async function startLinkServer(parts: LinkParts): Promise<{ stop(): Promi
     const { delivery, rest } = await readDelivery(request.body as Readable);
     const { item, record, recall } = delivery;
     await store.keepMailbox(record);
-    if (item) await keepLetter(store, record, item, rest);
-    if (recall) await parts.takeBack(record.mailbox, recall);
+    if (item) await storeMessage(store, record, item, rest);
+    if (recall) await deps.recall(record.mailbox, recall);
     return reply.code(204).send();
   });
 
-  servePosts(app, parts);
-  serveCopies(app, store, parts.sweep, parts.failed);
-  await app.listen({ host: parts.address, port: parts.port });
+  servePosts(app, deps);
+  serveReplication(app, store, deps.sweep, deps.failed);
+  await app.listen({ host: deps.address, port: deps.port });
   return { stop: () => app.close() };
 }
 
@@ -175,7 +175,7 @@ function certificateOf({ raw }: FastifyRequest): string {
  * Keeps a letter as a gateway gives it. While it was on its way its reader's account may have been closed and opened anew, with another
  * key: nobody can read it then, and its sender is told, as of those that lay in the mailbox at that time.
  */
-async function keepLetter(
+async function storeMessage(
   store: MailboxStore,
   { mailbox, publicKey }: Delivery['record'],
   item: NonNullable<Delivery['item']>,
@@ -184,5 +184,5 @@ async function keepLetter(
   await store.keepItem(mailbox, { ...item, version: 1, sealedTo: keyMark(publicKey) }, content);
   const owner = await store.mailbox(mailbox);
   const kept = await store.item(mailbox, item.name);
-  if (owner && kept && !isOf(owner, kept)) await store.dropUnreadable(mailbox, kept);
+  if (owner && kept && !isReadableBy(owner, kept)) await store.dropUnreadable(mailbox, kept);
 }

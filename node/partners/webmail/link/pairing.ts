@@ -9,7 +9,7 @@
 import { createHash, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -35,10 +35,10 @@ const ownerSchema = z.object({
 
 type Owner = z.infer<typeof ownerSchema>;
 
-export type Paired = 'paired' | 'known' | 'no-token' | 'other-owner';
+export type PairingResult = 'paired' | 'known' | 'no-token' | 'other-owner';
 
 export interface Pairing {
-  pair(certificate: string, secret: string, owner: string): Paired;
+  pair(certificate: string, secret: string, owner: string): PairingResult;
   isKnown(certificate: string): boolean;
   readonly hasOwner: boolean;
 }
@@ -56,7 +56,7 @@ export function newToken(
   const token = { v: 1, secretSha256: digestOf(secret), untilMs: nowMs + TOKEN_MS, forNewOwner };
   // Only a digest. The command line does not know whether a backup reads here by an ACL.
   writeDurable(tokenFile(folder), JSON.stringify(token), 0o640);
-  return writeToken({ ...place, secret });
+  return formatPairingToken({ ...place, secret });
 }
 
 export function openPairing(folder: string, nowMs: () => number): Pairing {
@@ -102,8 +102,8 @@ export async function ownIdentity(folder: string, name: string, atMs: number): P
     const { raw } = new X509Certificate(certificate);
     return { key, certificate, fingerprint: createHash('sha256').update(raw).digest('hex') };
   }
-  const made = await makeTlsIdentity(name, atMs);
-  writeDurable(keyPath, made.key);
-  writeDurable(certificatePath, made.certificate);
-  return made;
+  const created = await makeTlsIdentity(name, atMs);
+  writeDurable(keyPath, created.key);
+  writeDurable(certificatePath, created.certificate);
+  return created;
 }

@@ -9,9 +9,9 @@
 import { createReadStream, statSync } from 'node:fs';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import { NEWS_WAIT_MS, type News } from '#node/partners/webmail/protocol/poll.ts';
+import { POLL_TIMEOUT_MS, type PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import type { PostBox } from '#node/partners/webmail/store/outbox.ts';
+import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
 
 const POLL_MS = 1000; // Changes of mailboxes are told together.
@@ -22,9 +22,9 @@ const questionSchema = z.object({
   mark: z.string().max(100).default(''),
 });
 
-export interface PostsParts {
+export interface PostsDeps {
   readonly store: MailboxStore;
-  readonly posts: PostBox;
+  readonly posts: Outbox;
   readonly sweep: Pick<Sweep, 'lost'>;
   readonly freeBytesMin: number;
   /** When the certificate of the page for partners ends; null: there is none here. */
@@ -35,7 +35,7 @@ type Named = { Params: { name: string }; Querystring: { gateway?: string } };
 
 export function servePosts(
   app: FastifyInstance,
-  { store, posts, sweep, freeBytesMin, pageEndsAtMs }: PostsParts,
+  { store, posts, sweep, freeBytesMin, pageEndsAtMs }: PostsDeps,
 ): void {
   let puts = 0;
   posts.onPut(() => {
@@ -44,7 +44,7 @@ export function servePosts(
   const began = Date.now();
   const markNow = (): string => `${store.id} ${began} ${store.last} ${puts}`;
 
-  function news(): News {
+  function news(): PollResponse {
     const all = posts.list();
     const { freeBytes } = store.files;
     const endsAtMs = pageEndsAtMs();
@@ -59,16 +59,16 @@ export function servePosts(
   }
 
   /** Resolves when there is something, when nobody waits any more, or when the time is over. */
-  function something(mark: string, reply: FastifyReply): Promise<void> {
+  function waitForChange(mark: string, reply: FastifyReply): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
         clearTimeout(over);
-        clearInterval(look);
+        clearInterval(poller);
         stopListening();
         resolve();
       };
-      const over = setTimeout(end, NEWS_WAIT_MS);
-      const look = setInterval(() => {
+      const over = setTimeout(end, POLL_TIMEOUT_MS);
+      const poller = setInterval(() => {
         if (markNow() !== mark) end();
       }, POLL_MS);
       const stopListening = posts.onPut(end);
@@ -79,7 +79,7 @@ export function servePosts(
   app.get('/news', async ({ query }, reply) => {
     const { gateway, mark } = questionSchema.parse(query);
     posts.heard(gateway);
-    if (mark === markNow()) await something(mark, reply);
+    if (mark === markNow()) await waitForChange(mark, reply);
     return news();
   });
 

@@ -20,7 +20,7 @@ import { itemRowSchema, mailboxRowSchema } from '#node/partners/webmail/store/ma
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
 
-const HELD_MS = 60_000;
+const LEASE_MS = 60_000;
 const CHANGES_MAX = 500;
 
 const KEY = new RegExp(
@@ -32,7 +32,7 @@ const rowsSchema = z.strictObject({
 
 type Item = { Params: { mailbox: string; name: string }; Querystring: { row?: string } };
 
-export function serveCopies(
+export function serveReplication(
   app: FastifyInstance,
   store: MailboxStore,
   sweep: Pick<Sweep, 'lost'>,
@@ -43,7 +43,7 @@ export function serveCopies(
   app.post('/copying', async ({ body }) => {
     const { holder } = z.strictObject({ holder: z.string().max(100) }).parse(body);
     const isFree = holder === copying.holder || performance.now() > copying.untilMs;
-    if (isFree) copying = { holder, untilMs: performance.now() + HELD_MS };
+    if (isFree) copying = { holder, untilMs: performance.now() + LEASE_MS };
     return { granted: isFree, store: store.id, last: store.last };
   });
 

@@ -14,20 +14,20 @@ interface NamedFile {
 }
 
 function typeOf({ name, type }: NamedFile): string {
-  const said = type.toLowerCase().replace(/^image\/p?jpg$|^image\/pjpeg$/, 'image/jpeg');
-  if (TYPE.test(said) && !VAGUE.test(said)) return said;
-  return lookup(name) ?? (TYPE.test(said) ? said : 'application/octet-stream');
+  const declared = type.toLowerCase().replace(/^image\/p?jpg$|^image\/pjpeg$/, 'image/jpeg');
+  if (TYPE.test(declared) && !VAGUE.test(declared)) return declared;
+  return lookup(name) ?? (TYPE.test(declared) ? declared : 'application/octet-stream');
 }
 
 /** Nothing else is shown: it could be a page. */
-export const canBeLookedAt = (file: NamedFile): boolean => {
+export const isViewable = (file: NamedFile): boolean => {
   const type = typeOf(file);
   return PICTURE.test(type) || type === PDF;
 };
 
-export function fileHeaders(file: NamedFile, isLookedAt: boolean): Record<string, string> {
+export function fileHeaders(file: NamedFile, isViewed: boolean): Record<string, string> {
   const type = typeOf(file);
-  const isShown = isLookedAt && canBeLookedAt(file);
+  const isShown = isViewed && isViewable(file);
   return {
     'content-type': type,
     'content-disposition': disposition(file.name, isShown ? 'inline' : 'attachment'),

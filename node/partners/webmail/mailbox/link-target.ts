@@ -12,15 +12,15 @@ export function linkTarget(href: string): string | null {
 
 /** Host or mail address, unless the words of the link name it. */
 export function targetNote(target: string, words: string): string | null {
-  const said = words.toLowerCase().replace(/\s+/g, '');
-  if (said === '') return null; // A picture: its title says it.
+  const declared = words.toLowerCase().replace(/\s+/g, '');
+  if (declared === '') return null; // A picture: its title says it.
   const { protocol, hostname, pathname } = new URL(target);
   if (protocol === 'tel:') return null;
   const place = protocol === 'mailto:' ? decoded(pathname) : hostname.replace(/^www\./, '');
   const isNamed = new RegExp(
     `(?:^|[^\\w.@-])(?:www\\.)?${escapedPattern(place.toLowerCase())}(?![\\w-]|\\.\\w)`,
   );
-  return place === '' || isNamed.test(said) ? null : place;
+  return place === '' || isNamed.test(declared) ? null : place;
 }
 
 const escapedPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');

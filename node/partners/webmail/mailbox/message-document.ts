@@ -30,14 +30,14 @@ const DARK = `
 @media(prefers-color-scheme:dark){html{color-scheme:dark;background:#1d232a;color:#e6eaee}:where(a[href]){color:#8ec5ff}}
 `;
 
-export interface LetterDocument {
+export interface MessageDocument {
   readonly title: string;
   readonly language: string;
   readonly pieces: Pieces;
   readonly canBeDark: boolean;
 }
 
-export function* documentOctets(octets: Octets, document: LetterDocument): Generator<Uint8Array> {
+export function* documentBytes(bytes: Octets, document: MessageDocument): Generator<Uint8Array> {
   const { title, language, pieces, canBeDark } = document;
   const head =
     `<!doctype html><html dir="auto" lang="${language}"><head><meta charset="utf-8">` +
@@ -47,7 +47,7 @@ export function* documentOctets(octets: Octets, document: LetterDocument): Gener
     if (typeof piece === 'string') yield Buffer.from(piece);
     else {
       yield Buffer.from(`data:${piece.contentType.value};base64,`);
-      yield* encodeBase64(decodedBody(octets, piece));
+      yield* encodeBase64(decodedBody(bytes, piece));
     }
   }
 }
@@ -56,11 +56,11 @@ export function* documentOctets(octets: Octets, document: LetterDocument): Gener
  * `allow-same-origin` lets our own page ask how high the text is; nothing of the mail can use it, as no script runs. `showsInternet`:
  * the reader has asked for pictures.
  */
-export const documentHeaders = (showsInternet: boolean): Readonly<Record<string, string>> => ({
+export const documentHeaders = (showsRemoteImages: boolean): Readonly<Record<string, string>> => ({
   'content-type': 'text/html; charset=utf-8',
   'content-security-policy': [
     "default-src 'none'",
-    `img-src data:${showsInternet ? ' https:' : ''}`,
+    `img-src data:${showsRemoteImages ? ' https:' : ''}`,
     "style-src 'unsafe-inline'",
     "form-action 'none'",
     "base-uri 'none'",

@@ -16,16 +16,16 @@ import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { AttachedFile } from '#node/formats/pdf/attach.ts';
 import { attachedFiles } from '#node/formats/pdf/attach.ts';
 import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
-import { type CleanHtml, cleanHtml } from './sanitise-html.ts';
+import { type SanitisedHtml, sanitiseHtml } from './sanitise-html.ts';
 
 /** Attachments first, in their order, then the inline images. */
-export const letterFiles = (
-  { octets, entity, content }: ReadLetter,
-  { cutTexts }: Pick<LetterParts, 'cutTexts'>,
+export const messageFiles = (
+  { octets: bytes, entity, content }: ParsedMessage,
+  { cutTexts }: Pick<MessageParts, 'cutTexts'>,
   language: PdfLanguage,
 ): readonly AttachedFile[] =>
   attachedFiles(
-    { octets, entity, attachOriginal: false },
+    { octets: bytes, entity, attachOriginal: false },
     { ...content, pictures: new Map(picturesOf(content).map((picture, i) => [`${i}`, picture])) },
     { shownPictures: new Set(), cutTexts },
     PDF_LABELS[language],
@@ -39,21 +39,21 @@ const picturesOf = ({ pictures, shown }: MailContent): MimeEntity[] => [
 
 type Rows = readonly (readonly [string, string])[];
 
-export type LetterPart =
+export type MessagePart =
   | { readonly kind: 'text'; readonly lines: readonly TextLine[] }
-  | { readonly kind: 'html'; readonly clean: CleanHtml }
+  | { readonly kind: 'html'; readonly clean: SanitisedHtml }
   | { readonly kind: 'picture'; readonly entity: MimeEntity }
   | { readonly kind: 'invitation'; readonly rows: Rows }
   | { readonly kind: 'forwarded'; readonly subject: string; readonly rows: Rows };
 
-export interface LetterParts {
-  readonly parts: readonly LetterPart[];
+export interface MessageParts {
+  readonly parts: readonly MessagePart[];
   readonly cutTexts: readonly MimeEntity[];
 }
 
-export interface ShowingOptions {
+export interface DisplayOptions {
   readonly language: PdfLanguage;
-  readonly showsInternet: boolean;
+  readonly showsRemoteImages: boolean;
 }
 
 /** A long thread; a phone has to lay it out. */
@@ -64,43 +64,43 @@ const PICTURE =
 /** The first bytes of HEIC and TIFF, which some programs label as JPEG. */
 const MISLABELLED = /^(?:.{4}ftyphe|II\*\0|MM\0\*)/s;
 /** Written into the page, each time that a text shows them. */
-const PICTURES_OCTETS_MAX = 40_000_000;
+const IMAGES_BYTES_MAX = 40_000_000;
 
 /** A text may name the same picture thousands of times. */
 const showable = new WeakMap<MimeEntity, boolean>();
 
-function browsersShow(octets: Octets, entity: MimeEntity): boolean {
+function browsersShow(bytes: Octets, entity: MimeEntity): boolean {
   if (!PICTURE.test(entity.contentType.value)) return false;
   if (!showable.has(entity)) {
-    const [front = new Uint8Array(0)] = decodedFront(octets, entity);
+    const [front = new Uint8Array(0)] = decodedFront(bytes, entity);
     showable.set(entity, !MISLABELLED.test(latin1Text(front.subarray(0, 12))));
   }
   return showable.get(entity) === true;
 }
 
-export async function letterParts(
-  { octets, content }: ReadLetter,
-  { language, showsInternet }: ShowingOptions,
-): Promise<LetterParts> {
-  const parts: LetterPart[] = [];
+export async function messageParts(
+  { octets: bytes, content }: ParsedMessage,
+  { language, showsRemoteImages }: DisplayOptions,
+): Promise<MessageParts> {
+  const parts: MessagePart[] = [];
   const shownPictures = new Set<MimeEntity>();
   const cutTexts: MimeEntity[] = [];
-  let pictureOctets = 0;
+  let imageBytes = 0;
 
   const pictureIn =
     (pictures: MailContent['pictures']) =>
     (source: string): MimeEntity | undefined => {
       const entity = namedPart(source, pictures);
-      if (!entity || !browsersShow(octets, entity)) return undefined;
-      pictureOctets += entity.end - entity.bodyStart;
-      return pictureOctets <= PICTURES_OCTETS_MAX ? entity : undefined;
+      if (!entity || !browsersShow(bytes, entity)) return undefined;
+      imageBytes += entity.end - entity.bodyStart;
+      return imageBytes <= IMAGES_BYTES_MAX ? entity : undefined;
     };
 
   function addText(entity: MimeEntity, pictures: MailContent['pictures']): void {
-    const { text, isCut } = textOf(octets, entity);
+    const { text, isCut } = textOf(bytes, entity);
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
-      const clean = cleanHtml(text, { picture: pictureIn(pictures), showsInternet });
+      const clean = sanitiseHtml(text, { picture: pictureIn(pictures), showsRemoteImages });
       for (const picture of clean.pictures) shownPictures.add(picture);
       if (isCut || clean.isCut) cutTexts.push(entity);
       parts.push({ kind: 'html', clean });
@@ -120,44 +120,44 @@ export async function letterParts(
         await add(part.content);
       } else if (part.kind === 'text') addText(part.entity, mail.pictures);
       else if (part.kind === 'picture') {
-        if (browsersShow(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
+        if (browsersShow(bytes, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
       } else {
         // Few letters have one, and what reads it is large.
         const { invitationRows } = await import('#node/formats/pdf/invitation.ts');
-        const rows = invitationRows(textOf(octets, part.entity).text, language, PDF_LABELS[language]);
+        const rows = invitationRows(textOf(bytes, part.entity).text, language, PDF_LABELS[language]);
         if (rows.length > 0) parts.push({ kind: 'invitation', rows });
       }
     }
   }
   await add(content);
-  const isSeenInText = (part: LetterPart): boolean =>
+  const isSeenInText = (part: MessagePart): boolean =>
     part.kind === 'picture' && shownPictures.has(part.entity);
   return { parts: parts.filter((part) => !isSeenInText(part)), cutTexts };
 }
 
 /** The structure of a letter: what to show of it, and which files it has. */
-export interface ReadLetter {
+export interface ParsedMessage {
   readonly octets: Octets;
   readonly entity: MimeEntity;
   readonly content: MailContent;
 }
 
 /** Null: it is beyond all limits, and can only be saved as it is. */
-export function readLetter(octets: Octets): ReadLetter | null {
-  const read = treeOf(octets);
+export function parseMessage(bytes: Octets): ParsedMessage | null {
+  const read = treeOf(bytes);
   if (!read) return null;
   const mediaTypeOf = (name: string): string => lookup(name) ?? '';
   // Whoever reads here checks no signature.
   const unpacked = isUnpackedBefore(read)
     ? null
-    : unpackMail(octets, read, { newBoundary, mediaTypeOf, insideSignatures: true });
+    : unpackMail(bytes, read, { newBoundary, mediaTypeOf, insideSignatures: true });
   const inner = unpacked?.octets ? treeOf(unpacked.octets) : null;
   return inner && unpacked?.octets
     ? { octets: unpacked.octets, entity: inner, content: mailContent(inner) }
-    : { octets, entity: read, content: mailContent(read) };
+    : { octets: bytes, entity: read, content: mailContent(read) };
 }
 
-function treeOf(octets: Octets): MimeEntity | null {
-  const parsed = parseMime(octets);
+function treeOf(bytes: Octets): MimeEntity | null {
+  const parsed = parseMime(bytes);
   return parsed.kind === 'failed' ? null : parsed.mail;
 }

@@ -1,19 +1,19 @@
 /** A mailbox whose key is open: what lies in it, newest first, and each letter. */
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
-import { CATALOGUED_MIN, HeaderCatalogue, headerKey, type NewCatalogue } from './header-index.ts';
+import { HeaderIndex, headerKey, INDEXED_MIN, type NewIndex } from './header-index.ts';
 
-export interface ListedLetter {
+export interface ListedMessage {
   readonly row: ItemRow;
-  readonly header: LetterHeader;
+  readonly header: MessageHeader;
 }
 
-export interface OpenLetter extends OpenedFile<LetterHeader> {
+export interface OpenMessage extends OpenedFile<MessageHeader> {
   readonly row: ItemRow;
   /** Names of the letters before and after it in its list. */
   readonly newer: string | null;
@@ -21,31 +21,31 @@ export interface OpenLetter extends OpenedFile<LetterHeader> {
 }
 
 /** What was written to the partner, and by her. */
-export type Box = 'inbox' | 'sent';
+export type Folder = 'inbox' | 'sent';
 
 export interface OpenMailbox {
   /** Newest first, without a look into them. */
-  rows(box: Box): Promise<readonly ItemRow[]>;
+  rows(box: Folder): Promise<readonly ItemRow[]>;
   /** One that was deleted meanwhile is left out. */
-  listed(rows: readonly ItemRow[]): Promise<readonly ListedLetter[]>;
+  listed(rows: readonly ItemRow[]): Promise<readonly ListedMessage[]>;
   /** To be kept for the next session; null: there is no need. */
-  newCatalogue(): Promise<NewCatalogue | null>;
+  newIndex(): Promise<NewIndex | null>;
   /** To be closed by the caller; null: there is none of this name. Rejects with SealedFileError when it is damaged. */
-  letter(name: string): Promise<OpenLetter | null>;
+  message(name: string): Promise<OpenMessage | null>;
 }
 
-const KINDS: Readonly<Record<Box, string>> = { inbox: 'm.', sent: 's.' };
+const KINDS: Readonly<Record<Folder, string>> = { inbox: 'm.', sent: 's.' };
 /** Read without a pause: other requests of the same browser wait meanwhile. */
-const AT_ONCE = 50;
+const BATCH_SIZE = 50;
 /** Later it may be out of date. */
-const EARLY_MS = 2_000;
+const PREFETCH_MS = 2_000;
 
 export function openMailbox(folder: string, privateKey: KeyObject, parent: ParentCalls): OpenMailbox {
   /** By name and version: a header never changes. */
-  const headers = new Map<string, LetterHeader>();
-  const open = (row: ItemRow): Promise<OpenedFile<LetterHeader>> => openOwnFile(folder, privateKey, row);
+  const headers = new Map<string, MessageHeader>();
+  const open = (row: ItemRow): Promise<OpenedFile<MessageHeader>> => openOwnFile(folder, privateKey, row);
 
-  async function headerOf(row: ItemRow): Promise<LetterHeader | null> {
+  async function headerOf(row: ItemRow): Promise<MessageHeader | null> {
     const key = headerKey(row);
     const known = headers.get(key);
     if (known) return known;
@@ -54,34 +54,34 @@ export function openMailbox(folder: string, privateKey: KeyObject, parent: Paren
     return header;
   }
 
-  const catalogue = new HeaderCatalogue(headers, open);
-  const ask = (): Promise<readonly ItemRow[]> => parent.call<readonly ItemRow[]>('items', {});
+  const index = new HeaderIndex(headers, open);
+  const fetchItems = (): Promise<readonly ItemRow[]> => parent.call<readonly ItemRow[]>('items', {});
   /** Asked for while the browser is still on its way from the page to sign in; taken once. */
-  let early: Promise<readonly ItemRow[]> | null = ask();
-  early.catch(() => {});
+  let prefetched: Promise<readonly ItemRow[]> | null = fetchItems();
+  prefetched.catch(() => {});
   setTimeout(() => {
-    early = null;
-  }, EARLY_MS).unref();
+    prefetched = null;
+  }, PREFETCH_MS).unref();
   const all = (): Promise<readonly ItemRow[]> => {
-    const asked = early ?? ask();
-    early = null;
-    return asked;
+    const items = prefetched ?? fetchItems();
+    prefetched = null;
+    return items;
   };
 
   return {
     rows: async (box) => listOf(await all(), KINDS[box]),
     async listed(rows) {
-      if (rows.length >= CATALOGUED_MIN) await catalogue.recall(all);
-      const listed: ListedLetter[] = [];
+      if (rows.length >= INDEXED_MIN) await index.recall(all);
+      const listed: ListedMessage[] = [];
       for (const [i, row] of rows.entries()) {
         const header = await headerOf(row);
         if (header) listed.push({ row, header });
-        if (i % AT_ONCE === AT_ONCE - 1) await new Promise((resolve) => setImmediate(resolve));
+        if (i % BATCH_SIZE === BATCH_SIZE - 1) await new Promise((resolve) => setImmediate(resolve));
       }
       return listed;
     },
-    newCatalogue: async () => (headers.size < CATALOGUED_MIN ? null : catalogue.renewed(await all())),
-    async letter(name) {
+    newIndex: async () => (headers.size < INDEXED_MIN ? null : index.renewed(await all())),
+    async message(name) {
       if (!/^[ms]\./.test(name)) return null;
       const rows = listOf(await all(), name.slice(0, 2));
       const place = rows.findIndex((one) => one.name === name);
@@ -106,8 +106,8 @@ const listOf = (items: readonly ItemRow[], kind: string): readonly ItemRow[] =>
 /** Of a letter whose file is damaged there is nothing to say but that it is there. */
 async function readHeader(
   row: ItemRow,
-  open: (row: ItemRow) => Promise<OpenedFile<LetterHeader>>,
-): Promise<LetterHeader | null> {
+  open: (row: ItemRow) => Promise<OpenedFile<MessageHeader>>,
+): Promise<MessageHeader | null> {
   try {
     const file = await open(row);
     file.close();
@@ -128,8 +128,8 @@ export function openOwnFile(
   folder: string,
   privateKey: KeyObject,
   { name, version }: ItemRow,
-): Promise<OpenedFile<LetterHeader>> {
-  return openSealedFile<LetterHeader>(join(folder, `${name}.${version}.sgf`), async (box) => {
+): Promise<OpenedFile<MessageHeader>> {
+  return openSealedFile<MessageHeader>(join(folder, `${name}.${version}.sgf`), async (box) => {
     try {
       return openWithPrivateKey(privateKey, box);
     } catch {

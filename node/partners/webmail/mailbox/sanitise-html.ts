@@ -11,12 +11,12 @@ import { pictureSides } from '#node/formats/pdf/html/image-dimensions.ts';
 import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
 import { linkTarget, targetNote } from './link-target.ts';
 
-export interface CleanHtml {
+export interface SanitisedHtml {
   /** A part of the mail stands for its picture, in an attribute. */
   readonly pieces: readonly (string | MimeEntity)[];
   readonly isCut: boolean;
   /** There are some on the Internet that are not shown. */
-  readonly holdsBack: boolean;
+  readonly blocksImages: boolean;
   readonly pictures: ReadonlySet<MimeEntity>;
   /** It was written for a white page, as nearly all are that say any colour. */
   readonly hasColours: boolean;
@@ -24,10 +24,10 @@ export interface CleanHtml {
   readonly heightPx: number;
 }
 
-export interface CleaningPorts {
+export interface SanitiserOptions {
   /** A picture of the mail by its address (`cid:`). */
   picture(source: string): MimeEntity | undefined;
-  readonly showsInternet: boolean;
+  readonly showsRemoteImages: boolean;
 }
 
 /** As for a PDF (node/formats/pdf/html/html-tree.ts): a newsletter has some thousands, three hundred pages of text. */
@@ -53,37 +53,37 @@ const ATTRIBUTES = words(
     'reversed rowspan rules scope size span start style summary title type valign value vspace width',
 );
 const COLOURED = /(?:^|[\s;{"'])(?:background(?:-color|-image)?|color)\s*:/i;
-const CSS_FROM_INTERNET = /url\(\s*["']?\s*(?:https?:)?\/\//i;
+const REMOTE_CSS_URL = /url\(\s*["']?\s*(?:https?:)?\/\//i;
 /** Pixels that count readers. */
 const isPixel = ({ width = '', height = '' }: Attributes): boolean =>
   /^[012](?:px)?$/.test(width.trim()) || /^[012](?:px)?$/.test(height.trim());
 
 type Attributes = Readonly<Record<string, string>>;
 
-export function cleanHtml(html: string, ports: CleaningPorts): CleanHtml {
-  const cleaner = new Cleaner(ports);
+export function sanitiseHtml(html: string, ports: SanitiserOptions): SanitisedHtml {
+  const sanitiser = new Sanitiser(ports);
   const parser = new Parser(
     {
-      onopentag: (tag, attributes) => cleaner.open(tag, attributes),
-      ontext: (text) => cleaner.text(text),
-      onclosetag: (tag) => cleaner.close(tag),
+      onopentag: (tag, attributes) => sanitiser.open(tag, attributes),
+      ontext: (text) => sanitiser.text(text),
+      onclosetag: (tag) => sanitiser.close(tag),
     },
     { decodeEntities: true },
   );
-  for (let at = 0; at < html.length && !cleaner.isCut; at += PIECE_CHARS)
+  for (let at = 0; at < html.length && !sanitiser.isCut; at += PIECE_CHARS)
     parser.write(html.slice(at, at + PIECE_CHARS));
-  if (!cleaner.isCut) parser.end();
-  return cleaner;
+  if (!sanitiser.isCut) parser.end();
+  return sanitiser;
 }
 
-class Cleaner implements CleanHtml {
+class Sanitiser implements SanitisedHtml {
   readonly pieces: (string | MimeEntity)[] = [];
   readonly pictures = new Set<MimeEntity>();
   isCut = false;
-  holdsBack = false;
+  blocksImages = false;
   hasColours = false;
   heightPx = 0;
-  readonly #ports: CleaningPorts;
+  readonly #ports: SanitiserOptions;
   /** What is open: whether its tag was written, and its font of symbols. */
   readonly #open: { readonly isWritten: boolean; readonly font: ReturnType<typeof symbolFontOf> }[] = [];
   #dropped = 0;
@@ -92,7 +92,7 @@ class Cleaner implements CleanHtml {
   #chars = 0;
   #link: { readonly target: string; words: string } | null = null;
 
-  constructor(ports: CleaningPorts) {
+  constructor(ports: SanitiserOptions) {
     this.#ports = ports;
   }
 
@@ -123,7 +123,7 @@ class Cleaner implements CleanHtml {
     this.#chars += text.length;
     this.isCut = this.#chars > TEXT_CHARS_MAX;
     if (this.#inStyle) {
-      this.#look(kept);
+      this.#inspectStyle(kept);
       // Old comments around the rules; any other `<` would end the style, or begin something else.
       this.pieces.push(kept.replace(/<!--|-->/g, ' ').replaceAll('<', ' '));
       return;
@@ -160,20 +160,20 @@ class Cleaner implements CleanHtml {
     for (const [key, value] of Object.entries(attributes)) {
       if (key === 'background') this.#source(key, value);
       if (!ATTRIBUTES.has(key) || (key === 'title' && this.#link !== null)) continue;
-      if (key === 'style') this.#look(value);
+      if (key === 'style') this.#inspectStyle(value);
       if (key === 'bgcolor' || key === 'color') this.hasColours = true;
       this.pieces.push(` ${key}="${escaped(value)}"`);
     }
   }
 
-  #look(style: string): void {
+  #inspectStyle(style: string): void {
     if (COLOURED.test(style)) this.hasColours = true;
-    if (CSS_FROM_INTERNET.test(style) && !this.#ports.showsInternet) this.holdsBack = true;
+    if (REMOTE_CSS_URL.test(style) && !this.#ports.showsRemoteImages) this.blocksImages = true;
   }
 
   #picture(attributes: Attributes): void {
     const { src = '', alt = '' } = attributes;
-    const isInternet = isFromInternet(src);
+    const isInternet = isRemote(src);
     if (isInternet && isPixel(attributes)) return;
     const place = this.pieces.length;
     this.pieces.push('<img');
@@ -184,8 +184,8 @@ class Cleaner implements CleanHtml {
       return;
     }
     this.pieces.length = place;
-    const said = alt.replace(/\s+/g, ' ').trim();
-    if (said !== '') this.pieces.push(`<i>[<bdi>${escaped(said)}</bdi>]</i>`);
+    const declared = alt.replace(/\s+/g, ' ').trim();
+    if (declared !== '') this.pieces.push(`<i>[<bdi>${escaped(declared)}</bdi>]</i>`);
   }
 
   /** False: there is no picture to show. */
@@ -195,10 +195,10 @@ class Cleaner implements CleanHtml {
       this.pieces.push(` ${key}="${escaped(source)}"`);
       return true;
     }
-    if (isFromInternet(source)) {
-      if (!this.#ports.showsInternet) this.holdsBack = true;
+    if (isRemote(source)) {
+      if (!this.#ports.showsRemoteImages) this.blocksImages = true;
       else this.pieces.push(` ${key}="${escaped(source.replace(/^(?:http:)?\/\//i, 'https://'))}"`);
-      return this.#ports.showsInternet;
+      return this.#ports.showsRemoteImages;
     }
     const entity = this.#ports.picture(source);
     if (!entity) return false;
@@ -209,8 +209,8 @@ class Cleaner implements CleanHtml {
 
   /** Word writes smileys and bullets as letters of a font that phones do not have. */
   #fontOf({ style, face }: Attributes): ReturnType<typeof symbolFontOf> {
-    const said = /(?:^|;)\s*font-family\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
-    return said === undefined ? (this.#open.at(-1)?.font ?? null) : symbolFontOf(said);
+    const declared = /(?:^|;)\s*font-family\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
+    return declared === undefined ? (this.#open.at(-1)?.font ?? null) : symbolFontOf(declared);
   }
 }
 
@@ -230,7 +230,7 @@ function proportionalStyle(attributes: Attributes): Attributes {
 const NOTE_STYLE =
   'all:unset!important;display:inline!important;font-size:.8em!important;opacity:.75!important;overflow-wrap:anywhere!important';
 
-const isFromInternet = (source: string): boolean => /^\s*(?:https?:)?\/\//i.test(source);
+const isRemote = (source: string): boolean => /^\s*(?:https?:)?\/\//i.test(source);
 
 const escaped = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');

@@ -1,11 +1,11 @@
 /** Which letters have all words of a search in their names, their subject or the names of their files. Pure. */
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 
 const WORDS_MAX = 20;
 
 /** Null: nothing was asked for. */
-export function letterSearch(asked: string): ((header: LetterHeader) => boolean) | null {
-  const words = plain(asked)
+export function messageFilter(query: string): ((header: MessageHeader) => boolean) | null {
+  const words = plain(query)
     .split(/\s+/)
     .filter((word) => word !== '')
     .slice(0, WORDS_MAX);

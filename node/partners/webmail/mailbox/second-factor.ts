@@ -37,7 +37,7 @@ export function openSecondFactor(sealed: string | null, privateKey: KeyObject): 
 }
 
 /** The factor without what is used up by this code of the app or for recovery; null: it is neither. */
-export function afterCode(factor: SecondFactor, typed: string, nowMs: number): SecondFactor | null {
+export function consumeCode(factor: SecondFactor, typed: string, nowMs: number): SecondFactor | null {
   const { app, recovery } = factor;
   const step = app && totpStepOf(app.secret, typed, app.usedStep, nowMs);
   if (app && step !== null) return { ...factor, app: { ...app, usedStep: step } };

@@ -23,7 +23,7 @@ function format(language: Language, options: Intl.DateTimeFormatOptions): Intl.D
 const dayOf = (atMs: number): number => Math.floor(atMs / DAY_MS);
 
 /** `14:05`, `yesterday`, `Monday`, `3 March`, `3 March 2025`. */
-export function dayWords(language: Language, atMs: number, nowMs: number): string {
+export function formatRelativeDay(language: Language, atMs: number, nowMs: number): string {
   const days = dayOf(nowMs) - dayOf(atMs);
   const timeZone = 'UTC';
   if (days === 0) return format(language, { hour: '2-digit', minute: '2-digit', timeZone }).format(atMs);
@@ -35,6 +35,6 @@ export function dayWords(language: Language, atMs: number, nowMs: number): strin
 }
 
 export const dayHtml = (language: Language, atMs: number, nowMs: number): Html =>
-  html`<time data-day datetime="${new Date(atMs).toISOString()}">${dayWords(language, atMs, nowMs)}</time>`;
+  html`<time data-day datetime="${new Date(atMs).toISOString()}">${formatRelativeDay(language, atMs, nowMs)}</time>`;
 
 export const webmailTexts = withPageTexts({ en, de, nl, fr });

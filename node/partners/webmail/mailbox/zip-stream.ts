@@ -24,6 +24,6 @@ export function zipStream(files: readonly PackedFile[], atMs: number): Readable 
 }
 
 /** A piece is only lent by whoever reads it. */
-export function* copied(octets: Iterable<Uint8Array>): Generator<Uint8Array> {
-  for (const piece of octets) yield Uint8Array.from(piece);
+export function* copied(bytes: Iterable<Uint8Array>): Generator<Uint8Array> {
+  for (const piece of bytes) yield Uint8Array.from(piece);
 }

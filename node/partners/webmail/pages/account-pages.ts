@@ -2,10 +2,10 @@
 
 import { alertBox, type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import type { OwnKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
-import { ways } from './navigation.ts';
+import { accountNav } from './navigation.ts';
 
 export interface ShownSignIn {
   readonly id: string;
@@ -38,7 +38,7 @@ export function accountPage(
 <h2>${t('account.signInsTitle')}</h2>
 <p class="hint">${t('account.signInsLead')}</p>
 <ul>${signIns.map((one) => signInRow(frame, one, formToken))}</ul>
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }
 
@@ -75,7 +75,7 @@ ${tokenField(formToken)}
 ${passwordField(frame)}
 <button type="submit">${t('account.deleteButton')}</button>
 </form>
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }
 
@@ -116,7 +116,7 @@ ${isFirst ? null : passwordField(frame, 'current', 'current')}`;
         lead: t('account.passwordLead'),
         button: t('common.changePassword'),
       };
-  return chooseForm(frame, { ...words, before }, form);
+  return choosePasswordPage(frame, { ...words, before }, form);
 }
 
 /** Where a partner uploads a certificate or OpenPGP key of her own. */
@@ -134,7 +134,7 @@ ${tokenField(formToken)}
 <p id="kinds" class="hint">${t('ownKey.hint')}</p>
 <button type="submit">${t('ownKey.upload')}</button>
 </form>
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }
 
@@ -146,6 +146,6 @@ export function ownKeySentPage(frame: Frame, formToken: string, isTaken: boolean
     t('ownKey.doneTitle'),
     html`<p role="status">${isTaken ? t('ownKey.done') : t('ownKey.pending')}</p>
 <p><a href="./inbox">${t('mailbox.inbox')}</a></p>
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }

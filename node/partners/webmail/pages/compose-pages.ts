@@ -1,32 +1,36 @@
 /** Writing a message: to whom, about what, and the form that it shares with the portal. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type AnswerFormFacts, answerForm, type ReplyLimits } from '#node/partners/page-kit/compose-form.ts';
+import {
+  type ComposeFormProps,
+  type ComposeLimits,
+  composeForm,
+} from '#node/partners/page-kit/compose-form.ts';
 import { alertBox, type Frame, page, timeOf, tokenField, unsentText } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import type { WrittenForm } from '#node/partners/webmail/compose/compose-form.ts';
-import type { Person } from '#node/partners/webmail/compose/contacts.ts';
-import type { DraftPlace, Drafts } from '#node/partners/webmail/compose/drafts.ts';
-import type { AboutLetter } from '#node/partners/webmail/compose/original-message.ts';
+import type { ComposeForm } from '#node/partners/webmail/compose/compose-form.ts';
+import type { Contact } from '#node/partners/webmail/compose/contacts.ts';
+import type { DraftRef, Drafts } from '#node/partners/webmail/compose/drafts.ts';
+import type { OriginalMessage } from '#node/partners/webmail/compose/original-message.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
-import { ways } from './navigation.ts';
+import { accountNav } from './navigation.ts';
 
-export interface WritePage {
-  readonly form: WrittenForm;
+export interface ComposePage {
+  readonly form: ComposeForm;
   /** Who can be written to. */
-  readonly people: readonly Person[];
+  readonly people: readonly Contact[];
   /** What is answered or passed on. */
-  readonly about: Pick<AboutLetter, 'quoted' | 'enclosed'> | null;
-  readonly draft: DraftPlace;
-  readonly limits: ReplyLimits;
+  readonly about: Pick<OriginalMessage, 'quoted' | 'enclosed'> | null;
+  readonly draft: DraftRef;
+  readonly limits: ComposeLimits;
   readonly formToken: string;
   /** Names whose text the browser keeps; the same for each session of a mailbox. */
   readonly owner: string;
   readonly submission: string;
   /** What is wrong. */
-  readonly told: string | null;
+  readonly error: string | null;
   /** What went well. */
-  readonly done: string | null;
+  readonly notice: string | null;
   /** Of the session, to sign out. */
   readonly sessionToken: string;
 }
@@ -35,15 +39,15 @@ const SHOWN_PEOPLE = 5;
 
 const TITLES = { new: 'newMessage', answer: 'reply', all: 'replyAll', forward: 'forward' } as const;
 
-export function writePage(
+export function composePage(
   frame: Frame,
-  { form, people, about, draft, told, done, ...rest }: WritePage,
+  { form, people, about, draft, error, notice, ...rest }: ComposePage,
 ): string {
   const t = webmailTexts(frame.language);
   const title = t(`compose.${TITLES[form.kind]}`);
   const isNobody = people.length === 0 && form.to.length === 0;
   if (isNobody)
-    return page(frame, title, html`<p>${t('compose.noContacts')}</p>${ways(frame, rest.sessionToken)}`);
+    return page(frame, title, html`<p>${t('compose.noContacts')}</p>${accountNav(frame, rest.sessionToken)}`);
   const [only] = people;
   const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
   const others = people.filter(({ address }) => !to.some(isSame(address)));
@@ -51,13 +55,13 @@ export function writePage(
 <input type="hidden" name="about" value="${form.about}">
 <input type="hidden" name="draft" value="${draft.name}">
 <input type="hidden" name="version" value="${draft.version}">
-${choiceOf({ name: 'to', legend: t('compose.to'), people, chosen: to, more: t('compose.moreRecipients') })}
-${choiceOf({ name: 'cc', legend: t('compose.cc'), people: others, chosen: form.cc, more: t('compose.moreRecipients') })}
+${recipientChoice({ name: 'to', legend: t('compose.to'), people, chosen: to, more: t('compose.moreRecipients') })}
+${recipientChoice({ name: 'cc', legend: t('compose.cc'), people: others, chosen: form.cc, more: t('compose.moreRecipients') })}
 <label for="subject">${t('common.subject')}</label>
 <input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
   const below = html`<button type="submit" class="quiet" formaction="./draft">${t('compose.saveDraft')}</button>
 <p class="hint" id="draft-state" role="status">${t('compose.draftNote')}</p>`;
-  const facts: AnswerFormFacts = {
+  const facts: ComposeFormProps = {
     action: `./write?kind=${form.kind}&about=${form.about}`,
     ...{
       formToken: rest.formToken,
@@ -71,10 +75,10 @@ ${choiceOf({ name: 'cc', legend: t('compose.cc'), people: others, chosen: form.c
   return page(
     frame,
     title,
-    html`${told === null ? null : alertBox(told)}${done === null ? null : html`<p role="status">${done}</p>`}
-${answerForm(frame, rest.limits, facts)}
-${about === null ? null : along(frame, about)}
-${ways(frame, rest.sessionToken)}`,
+    html`${error === null ? null : alertBox(error)}${notice === null ? null : html`<p role="status">${notice}</p>`}
+${composeForm(frame, rest.limits, facts)}
+${about === null ? null : originalHtml(frame, about)}
+${accountNav(frame, rest.sessionToken)}`,
   );
 }
 
@@ -87,19 +91,19 @@ const isSame =
 interface Choice {
   readonly name: 'to' | 'cc';
   readonly legend: string;
-  readonly people: readonly Person[];
+  readonly people: readonly Contact[];
   readonly chosen: readonly string[];
   /** What the others are behind, when there are many. */
   readonly more: string;
 }
 
 /** Chosen ones first. Where nobody is chosen yet a few stand open, but those for a copy. */
-function choiceOf({ name, legend, people, chosen, more }: Choice): Html {
-  const isChosen = ({ address }: Person): boolean => chosen.some(isSame(address));
+function recipientChoice({ name, legend, people, chosen, more }: Choice): Html {
+  const isChosen = ({ address }: Contact): boolean => chosen.some(isSame(address));
   const strangers = chosen.filter((address) => !people.some((person) => isSame(address)(person.address)));
   const first = [...people.filter(isChosen), ...strangers.map((address) => ({ address, name: '' }))];
   const others = people.filter((person) => !isChosen(person));
-  const row = (isOn: boolean) => (person: Person) =>
+  const row = (isOn: boolean) => (person: Contact) =>
     html`<label class="person"><input type="checkbox" name="${name}" value="${person.address}"${isOn ? html` checked` : null}> <span><bdi>${person.name || person.address}</bdi>${person.name === '' ? null : html` <span class="hint">${person.address}</span>`}</span></label>`;
   const rows = others.map(row(false));
   if (first.length === 0 && others.length === 0) return html``;
@@ -111,7 +115,10 @@ function choiceOf({ name, legend, people, chosen, more }: Choice): Html {
   return html`<fieldset class="people"><legend>${legend}</legend>${first.map(row(true))}${rest}</fieldset>`;
 }
 
-function along({ language }: Frame, { quoted, enclosed }: Pick<AboutLetter, 'quoted' | 'enclosed'>): Html {
+function originalHtml(
+  { language }: Frame,
+  { quoted, enclosed }: Pick<OriginalMessage, 'quoted' | 'enclosed'>,
+): Html {
   const t = webmailTexts(language);
   const files = enclosed.map(({ name }) => html`<li><bdi>${name}</bdi></li>`);
   return html`${files.length === 0 ? null : html`<h2>${t('compose.forwardedFiles')}</h2><ul>${files}</ul>`}
@@ -130,7 +137,7 @@ export function sentPage(
     isTaken ? t('compose.deliveredTitle') : t('compose.waitingTitle'),
     html`<p role="status">${t(isTaken ? 'compose.deliveredText' : 'compose.waitingText', { people })}</p>
 <p><a href="${frame.root}inbox">${t('mailbox.inbox')}</a></p>
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }
 
@@ -164,12 +171,12 @@ export function draftsPage(
     frame,
     t('compose.drafts'),
     html`${rows.length === 0 ? html`<p>${t('compose.noDrafts')}</p>` : html`<ul class="drafts">${rows}</ul>`}
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }
 
 /** `fields`: of the form to write. */
-export function textBackPage(frame: Frame, fields: URLSearchParams): string {
+export function unsentTextPage(frame: Frame, fields: URLSearchParams): string {
   const t = webmailTexts(frame.language);
   const hidden = [...fields]
     .filter(([name]) => name !== 'message')

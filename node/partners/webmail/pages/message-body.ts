@@ -6,7 +6,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { TextLine } from '#domain/kernel/text/text-lines.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
-import type { LetterPart } from '#node/partners/webmail/mailbox/message-parts.ts';
+import type { MessagePart } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 
 /** Signs behind an address belong to the sentence around it. */
@@ -63,7 +63,7 @@ interface Places {
 }
 
 export function partsInPage(
-  parts: readonly LetterPart[],
+  parts: readonly MessagePart[],
   language: Language,
   places: Places,
 ): readonly Html[] {
@@ -84,7 +84,7 @@ export function partsInPage(
 
 /** Pictures stand for themselves in attributes. */
 export function partsInOne(
-  parts: readonly LetterPart[],
+  parts: readonly MessagePart[],
   language: Language,
 ): readonly (string | MimeEntity)[] {
   return parts.flatMap((part): readonly (string | MimeEntity)[] => {
@@ -95,7 +95,7 @@ export function partsInOne(
   });
 }
 
-function ownHtml(part: Exclude<LetterPart, { kind: 'html' | 'picture' }>, language: Language): Html {
+function ownHtml(part: Exclude<MessagePart, { kind: 'html' | 'picture' }>, language: Language): Html {
   if (part.kind === 'text') return textHtml(part.lines);
   if (part.kind === 'invitation') return html`<div class="event">${rowsHtml(part.rows)}</div>`;
   return html`<h2 class="forwarded"><span>${PDF_LABELS[language].forwarded}</span> <bdi>${part.subject || webmailTexts(language)('mailbox.noSubject')}</bdi></h2>

@@ -3,17 +3,17 @@
 import type { Language } from '#domain/kernel/language.ts';
 import { type Frame, page, tokenField } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
-import type { Box, ListedLetter } from '#node/partners/webmail/mailbox/open-mailbox.ts';
+import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
-import { dayHtml, dayWords, webmailTexts } from '../mailbox/texts.ts';
-import { ways } from './navigation.ts';
+import { dayHtml, formatRelativeDay, webmailTexts } from '../mailbox/texts.ts';
+import { accountNav } from './navigation.ts';
 
 /** The end of a letter is told when it is this near. */
-const ENDING_MS = 14 * 86_400_000;
+const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
-export interface LetterList {
-  readonly box: Box;
-  readonly letters: readonly ListedLetter[];
+export interface MessageList {
+  readonly box: Folder;
+  readonly messages: readonly ListedMessage[];
   /** From 1. */
   readonly page: number;
   readonly pages: number;
@@ -27,9 +27,9 @@ export interface LetterList {
   readonly nowMs: number;
 }
 
-export function letterListPage(frame: Frame, list: LetterList): string {
+export function messageListPage(frame: Frame, list: MessageList): string {
   const t = webmailTexts(frame.language);
-  const { box, letters, search, isEmpty, formToken } = list;
+  const { box, messages, search, isEmpty, formToken } = list;
   const nothing =
     search === null
       ? box === 'inbox'
@@ -42,20 +42,20 @@ export function letterListPage(frame: Frame, list: LetterList): string {
     html`${isEmpty ? null : searchForm(frame, list)}
 ${search === null ? null : html`<p role="status">${t('mailbox.found', { count: search.found })} · <a href="./${box}">${t('mailbox.showAll')}</a></p>`}
 ${
-  letters.length === 0
+  messages.length === 0
     ? html`<p class="nothing">${nothing}</p>`
     : html`<form method="post" action="./delete">
 ${tokenField(formToken)}
-<ul class="letters">${letters.map((letter) => letterRow(frame, list, letter))}</ul>
+<ul class="letters">${messages.map((message) => messageRow(frame, list, message))}</ul>
 <button type="submit" class="quiet chosen">${t('mailbox.deleteSelected')}</button>
 </form>`
 }
 ${pageLinks(frame.language, list)}
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }
 
-const searchForm = ({ language }: Frame, { box, search }: LetterList): Html => {
+const searchForm = ({ language }: Frame, { box, search }: MessageList): Html => {
   const t = webmailTexts(language);
   return html`<form class="search" role="search" action="./${box}">
 <label for="q">${t('mailbox.search')}</label>
@@ -64,19 +64,20 @@ const searchForm = ({ language }: Frame, { box, search }: LetterList): Html => {
 </form>`;
 };
 
-function letterRow(
+function messageRow(
   { language, root }: Frame,
-  { box, nowMs, waiting }: LetterList,
-  { row, header }: ListedLetter,
+  { box, nowMs, waiting }: MessageList,
+  { row, header }: ListedMessage,
 ): Html {
   const t = webmailTexts(language);
   const subject = header.subject || t('mailbox.noSubject');
   const isUnread = box === 'inbox' && isNew(row);
-  const ends = row.expiresAtMs !== null && row.expiresAtMs - nowMs < ENDING_MS ? row.expiresAtMs : null;
+  const ends =
+    row.expiresAtMs !== null && row.expiresAtMs - nowMs < EXPIRY_WARNING_MS ? row.expiresAtMs : null;
   const state = [
     row.answeredAtMs === undefined ? '' : t('mailbox.replied'),
     waiting.includes(row.name) ? t('compose.pending') : '',
-    ends === null ? '' : t('mailbox.expires', { day: dayWords(language, ends, nowMs) }),
+    ends === null ? '' : t('mailbox.expires', { day: formatRelativeDay(language, ends, nowMs) }),
   ]
     .filter((one) => one !== '')
     .join(' · ');
@@ -100,12 +101,12 @@ const CLIP = new Html(
 /** `Anna Berg <anna@…>, Ben Carr <ben@…>` as `Anna Berg, Ben Carr`; who has no name is told by the address. */
 const namesIn = (people: string): string => people.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
 
-function pageLinks(language: Language, { box, page, pages, search }: LetterList): Html {
+function pageLinks(language: Language, { box, page, pages, search }: MessageList): Html {
   const t = webmailTexts(language);
   if (pages <= 1) return html``;
   const to = (number: number): string => {
-    const asked = new URLSearchParams({ ...(search && { q: search.words }), page: String(number) });
-    return `./${box}?${asked}`;
+    const query = new URLSearchParams({ ...(search && { q: search.words }), page: String(number) });
+    return `./${box}?${query}`;
   };
   return html`<nav class="pages" aria-label="${t('mailbox.pages')}">
 ${page > 1 ? html`<a href="${to(page - 1)}" rel="prev">${t('mailbox.newer')}</a>` : html`<span></span>`}

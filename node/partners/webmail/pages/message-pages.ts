@@ -1,16 +1,16 @@
 /** One letter, and what is asked about letters. */
 
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { sizeInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatSize } from '#domain/partners/pdf/date-format.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { type Frame, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
-import { canBeLookedAt } from '#node/partners/webmail/mailbox/file-headers.ts';
-import type { LetterParts } from '#node/partners/webmail/mailbox/message-parts.ts';
+import { isViewable } from '#node/partners/webmail/mailbox/file-headers.ts';
+import type { MessageParts } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { partsInPage, rowsHtml } from './message-body.ts';
-import { ways } from './navigation.ts';
+import { accountNav } from './navigation.ts';
 
 interface ShownFile {
   readonly name: string;
@@ -18,15 +18,15 @@ interface ShownFile {
   readonly sizeBytes: number;
 }
 
-export interface ShownLetter {
+export interface MessageView {
   readonly name: string;
-  readonly header: LetterHeader;
+  readonly header: MessageHeader;
   /** Null: it is beyond all limits. */
-  readonly text: LetterParts | null;
+  readonly text: MessageParts | null;
   readonly files: readonly ShownFile[];
   /** Number among the files. */
   readonly fileOf: (picture: MimeEntity) => number;
-  readonly showsInternet: boolean;
+  readonly showsRemoteImages: boolean;
   /** Names of the letters before and after this one. */
   readonly newer: string | null;
   readonly older: string | null;
@@ -35,67 +35,67 @@ export interface ShownLetter {
   readonly ofPdf: boolean;
 }
 
-export function letterPage(frame: Frame, letter: ShownLetter): string {
+export function messagePage(frame: Frame, message: MessageView): string {
   const t = webmailTexts(frame.language);
   const labels = PDF_LABELS[frame.language];
-  const { header, name, files, text, showsInternet } = letter;
+  const { header, name, files, text, showsRemoteImages } = message;
   const people: [string, string][] = [
     [labels.from, header.from],
     [labels.to, header.to],
     [labels.cc, header.cc],
   ];
   const places = {
-    frame: (number: number) => `./${name}/text/${number}${showsInternet ? '?pictures=1' : ''}`,
+    frame: (number: number) => `./${name}/text/${number}${showsRemoteImages ? '?pictures=1' : ''}`,
     picture: (entity: MimeEntity) => {
-      const number = letter.fileOf(entity);
+      const number = message.fileOf(entity);
       const file = files[number];
-      return file && canBeLookedAt(file) ? `./${name}/files/${number}?look=1` : null;
+      return file && isViewable(file) ? `./${name}/files/${number}?look=1` : null;
     },
   };
-  const holdsBack = text?.parts.some((part) => part.kind === 'html' && part.clean.holdsBack) ?? false;
+  const blocksImages = text?.parts.some((part) => part.kind === 'html' && part.clean.blocksImages) ?? false;
   return page(
     frame,
     header.subject || t('mailbox.noSubject'),
     html`${rowsHtml(people)}
 <p class="hint">${timeOf(frame.language, header.atMs)}</p>
-${holdsBack ? html`<div class="held"><p>${t('mailbox.imagesBlocked')}</p><a class="button" href="./${name}?pictures=1">${t('mailbox.showImages')}</a></div>` : null}
+${blocksImages ? html`<div class="held"><p>${t('mailbox.imagesBlocked')}</p><a class="button" href="./${name}?pictures=1">${t('mailbox.showImages')}</a></div>` : null}
 <article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : partsInPage(text.parts, frame.language, places)}
 ${text?.parts.length === 0 ? html`<p class="hint">${labels.emptyMessage}</p>` : null}
 ${text && text.cutTexts.length > 0 ? html`<p class="hint">${t('mailbox.truncated')}</p>` : null}</article>
-${filesHtml(frame, letter)}
-${actions(frame, letter)}
-${neighbours(frame, letter)}
-${ways(frame, letter.formToken, !letter.ofPdf)}`,
+${filesHtml(frame, message)}
+${actions(frame, message)}
+${neighbours(frame, message)}
+${accountNav(frame, message.formToken, !message.ofPdf)}`,
   );
 }
 
-function filesHtml({ language }: Frame, { name, files }: ShownLetter): Html {
+function filesHtml({ language }: Frame, { name, files }: MessageView): Html {
   const t = webmailTexts(language);
   if (files.length === 0) return html``;
-  const size = sizeInWords(
+  const size = formatSize(
     files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
     language,
   );
   const rows = files.map((file, number) => {
     const place = `./${name}/files/${number}`;
-    const look = canBeLookedAt(file)
+    const viewLink = isViewable(file)
       ? html`<a href="${place}?look=1" target="_blank" rel="noopener" aria-label="${t('mailbox.view')}: ${file.name}">${t('mailbox.view')}</a>`
       : null;
-    return html`<li><span><bdi>${file.name}</bdi> <span class="hint">${sizeInWords(file.sizeBytes, language)}</span></span>
-<span class="ways-of-file">${look}<a href="${place}" download aria-label="${t('mailbox.save')}: ${file.name}">${t('mailbox.save')}</a></span></li>`;
+    return html`<li><span><bdi>${file.name}</bdi> <span class="hint">${formatSize(file.sizeBytes, language)}</span></span>
+<span class="ways-of-file">${viewLink}<a href="${place}" download aria-label="${t('mailbox.save')}: ${file.name}">${t('mailbox.save')}</a></span></li>`;
   });
   return html`<section aria-labelledby="files"><h2 id="files">${t('mailbox.files')}</h2><ul class="attached">${rows}</ul>
 ${files.length > 1 ? html`<p><a class="button" href="./${name}/files.zip" download>${t('mailbox.saveAll', { size })}</a></p>` : null}</section>`;
 }
 
-function actions({ language }: Frame, { name, formToken, text, ofPdf, header }: ShownLetter): Html {
+function actions({ language }: Frame, { name, formToken, text, ofPdf, header }: MessageView): Html {
   const t = webmailTexts(language);
   const post = (place: string, words: string): Html =>
     html`<li><form method="post" action="./${name}/${place}">${tokenField(formToken)}<button type="submit" class="link">${words}</button></form></li>`;
   return html`<section class="actions" aria-label="${t('mailbox.actions')}">
 ${
   ofPdf
-    ? answerOfPdf(language, header)
+    ? pdfReplyLink(language, header)
     : name.startsWith('m.')
       ? html`<p class="answers"><a class="button strong" href="./${name}/answer">${t('compose.reply')}</a>
 <a class="button" href="./${name}/answer?all=1">${t('compose.replyAll')}</a>
@@ -112,13 +112,13 @@ ${text === null || ofPdf ? null : html`<li><a href="./${name}/pdf">${t('mailbox.
 }
 
 /** On the page where the answers to all PDFs are written. */
-const answerOfPdf = (language: Frame['language'], { answerAt }: LetterHeader): Html | null =>
+const pdfReplyLink = (language: Frame['language'], { answerAt }: MessageHeader): Html | null =>
   answerAt === undefined
     ? null
     : html`<p class="answers"><a class="button strong" href="${answerAt}">${webmailTexts(language)('compose.reply')}</a></p>
 <p class="hint">${webmailTexts(language)('pdf.replyHint')}</p>`;
 
-function neighbours({ language }: Frame, { newer, older }: ShownLetter): Html {
+function neighbours({ language }: Frame, { newer, older }: MessageView): Html {
   const t = webmailTexts(language);
   if (newer === null && older === null) return html``;
   return html`<nav class="pages" aria-label="${t('mailbox.neighbours')}">
@@ -130,22 +130,22 @@ ${older === null ? html`<span></span>` : html`<a href="./${older}" rel="next">${
 /** Asked before letters are deleted. */
 export function deletePage(
   frame: Frame,
-  letters: readonly { readonly name: string; readonly subject: string }[],
+  messages: readonly { readonly name: string; readonly subject: string }[],
   formToken: string,
 ): string {
   const t = webmailTexts(frame.language);
-  const title = t('mailbox.deleteTitle', { count: letters.length });
+  const title = t('mailbox.deleteTitle', { count: messages.length });
   return page(
     frame,
     title,
-    html`<ul>${letters.map(({ subject }) => html`<li><bdi>${subject || t('mailbox.noSubject')}</bdi></li>`)}</ul>
+    html`<ul>${messages.map(({ subject }) => html`<li><bdi>${subject || t('mailbox.noSubject')}</bdi></li>`)}</ul>
 <p>${t('mailbox.deleteWarning')}</p>
 <form method="post" action="${frame.root}delete">
 ${tokenField(formToken)}
 <input type="hidden" name="sure" value="1">
-${letters.map(({ name }) => html`<input type="hidden" name="letter" value="${name}">`)}
+${messages.map(({ name }) => html`<input type="hidden" name="letter" value="${name}">`)}
 <p class="answers"><button type="submit">${t('mailbox.delete')}</button>
-<a class="button" href="${frame.root}${letters.length === 1 ? `letters/${letters[0]?.name ?? ''}` : 'inbox'}">${t('mailbox.keep')}</a></p>
+<a class="button" href="${frame.root}${messages.length === 1 ? `letters/${messages[0]?.name ?? ''}` : 'inbox'}">${t('mailbox.keep')}</a></p>
 </form>`,
   );
 }
@@ -156,7 +156,7 @@ export function damagedPage(frame: Frame): string {
   return page(frame, t('mailbox.damagedTitle'), html`<p>${t('mailbox.damagedText')}</p>`);
 }
 
-export function noLetterPage(frame: Frame): string {
+export function notFoundPage(frame: Frame): string {
   const t = webmailTexts(frame.language);
   return page(frame, t('mailbox.notFoundTitle'), html`<p>${t('mailbox.notFoundText')}</p>`);
 }

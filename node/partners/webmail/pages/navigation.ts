@@ -5,7 +5,7 @@ import { signOutButton } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 
-export function ways(frame: Frame, formToken: string, hasAccount = true): Html {
+export function accountNav(frame: Frame, formToken: string, hasAccount = true): Html {
   const { language, root } = frame;
   const t = webmailTexts(language);
   return html`<nav class="ways">
@@ -22,7 +22,7 @@ ${
 /** Above each page of an open mailbox: its lists. */
 export function mailboxNav({ language, root, here }: Pick<Frame, 'language' | 'root' | 'here'>): Html {
   const t = webmailTexts(language);
-  const way = (place: 'inbox' | 'sent' | 'drafts' | 'write', words: string): Html =>
+  const link = (place: 'inbox' | 'sent' | 'drafts' | 'write', words: string): Html =>
     html`<a href="${root}${place}"${here === place ? html` aria-current="page"` : null}>${words}</a>`;
-  return html`<nav class="lists inner" aria-label="${t('mailbox.lists')}">${way('inbox', t('mailbox.inbox'))}${way('sent', t('mailbox.sent'))}${way('drafts', t('compose.drafts'))}${way('write', t('compose.newMessage'))}</nav>`;
+  return html`<nav class="lists inner" aria-label="${t('mailbox.lists')}">${link('inbox', t('mailbox.inbox'))}${link('sent', t('mailbox.sent'))}${link('drafts', t('compose.drafts'))}${link('write', t('compose.newMessage'))}</nav>`;
 }

@@ -5,7 +5,7 @@ import { Html, html } from '#node/partners/page-kit/html.ts';
 import { lockedText } from '#node/partners/page-kit/texts.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 
-export type SignInTrouble =
+export type SignInError =
   | { readonly kind: 'wrong' | 'linkUsed' | 'busy' | 'notReady' | 'ended' | 'signedOut' | 'tooManyCodes' }
   | { readonly kind: 'locked'; readonly waitMs: number };
 
@@ -13,16 +13,16 @@ export type SignInTrouble =
 export function signInPage(
   frame: Frame,
   { address, next }: { readonly address: string; readonly next: string },
-  trouble: SignInTrouble | null,
+  problem: SignInError | null,
 ): string {
   const t = webmailTexts(frame.language);
-  const told = trouble && troubleText(frame, trouble);
+  const errorMessage = problem && signInErrorText(frame, problem);
   // Where the address is known already, the password is what is missing.
   const [first, second] = [address === '', address !== ''].map((is) => (is ? new Html(' autofocus') : null));
   return page(
     frame,
     t('account.signInTitle'),
-    html`${told === null ? null : trouble?.kind === 'signedOut' ? html`<p role="status">${told}</p>` : alertBox(told)}
+    html`${errorMessage === null ? null : problem?.kind === 'signedOut' ? html`<p role="status">${errorMessage}</p>` : alertBox(errorMessage)}
 <p>${t('account.signInLead')}</p>
 <form method="post" action="${frame.root}sign-in" class="stack">
 <input type="hidden" name="next" value="${next}">
@@ -37,7 +37,7 @@ export function signInPage(
 }
 
 /** Goes on by itself, without a script; `?` shows that it has been here. */
-export function goingOnPage(frame: Frame, place: string): string {
+export function redirectPage(frame: Frame, place: string): string {
   const t = webmailTexts(frame.language);
   const target = `${frame.root}${place}?again`;
   const shown = page(
@@ -51,22 +51,22 @@ export function goingOnPage(frame: Frame, place: string): string {
   );
 }
 
-const troubleText = ({ language }: Frame, trouble: SignInTrouble): string =>
-  trouble.kind === 'locked'
-    ? lockedText(language, trouble.waitMs)
-    : webmailTexts(language)(`account.${trouble.kind}`);
+const signInErrorText = ({ language }: Frame, problem: SignInError): string =>
+  problem.kind === 'locked'
+    ? lockedText(language, problem.waitMs)
+    : webmailTexts(language)(`account.${problem.kind}`);
 
 /** Asks for the password of a PDF, whose button leads here: its mailbox is named by the link, and nobody has an account. */
 export function pdfSignInPage(
   frame: Frame,
   { address, next }: { readonly address: string; readonly next: string },
-  trouble: SignInTrouble | null,
+  problem: SignInError | null,
 ): string {
   const t = webmailTexts(frame.language);
   return page(
     frame,
     t('pdf.title'),
-    html`${trouble === null ? null : alertBox(trouble.kind === 'wrong' ? t('pdf.wrong') : troubleText(frame, trouble))}
+    html`${problem === null ? null : alertBox(problem.kind === 'wrong' ? t('pdf.wrong') : signInErrorText(frame, problem))}
 <p>${t('pdf.lead')}</p>
 <form method="post" action="${frame.root}sign-in" class="stack">
 <input type="hidden" name="next" value="${next}">

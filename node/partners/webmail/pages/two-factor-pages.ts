@@ -12,15 +12,15 @@ import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { SecondFactor } from '#node/partners/webmail/mailbox/second-factor.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { passwordField } from './account-pages.ts';
-import { ways } from './navigation.ts';
+import { accountNav } from './navigation.ts';
 
 /** Behind the password: a code of the app, of a mail or for recovery, or a passkey. */
-export interface SecondStep {
+export interface TwoFactorPrompt {
   readonly formToken: string;
   /** What the field for a code is for; `mailAway`: no gateway is there to send it. */
   readonly code: 'app' | 'recovery' | 'mail' | 'mailAway';
   /** Null: there is none to use. */
-  readonly passkey: PasskeyQuestion | null;
+  readonly passkey: PasskeyChallenge | null;
   readonly isWrong: boolean;
 }
 
@@ -31,7 +31,10 @@ const LEADS = {
   mailAway: 'emailDelayed',
 } as const;
 
-export function secondStepPage(frame: Frame, { formToken, code, passkey, isWrong }: SecondStep): string {
+export function twoFactorPromptPage(
+  frame: Frame,
+  { formToken, code, passkey, isWrong }: TwoFactorPrompt,
+): string {
   const t = webmailTexts(frame.language);
 
   return page(
@@ -54,12 +57,12 @@ ${code === 'app' || code === 'recovery' ? html`<p class="hint">${t('twoFactor.al
 export function secondFactorPage(
   frame: Frame,
   { app, passkeys, recovery }: SecondFactor,
-  question: PasskeyQuestion,
+  passkeyChallenge: PasskeyChallenge,
   formToken: string,
-  trouble: 'password' | 'passkey' | null,
+  problem: 'password' | 'passkey' | null,
 ): string {
   const t = webmailTexts(frame.language);
-  const told = { password: t('account.wrongCurrentPassword'), passkey: t('twoFactor.passkeyFailed') };
+  const errorTexts = { password: t('account.wrongCurrentPassword'), passkey: t('twoFactor.passkeyFailed') };
 
   const since = (atMs: number): Html => html`<p>${withDate(frame.language, t('twoFactor.since'), atMs)}</p>`;
   const remove = (
@@ -74,7 +77,7 @@ ${passwordField(frame, `password-${what}`)}
   return page(
     frame,
     t('twoFactor.title'),
-    html`${trouble && alertBox(told[trouble])}
+    html`${problem && alertBox(errorTexts[problem])}
 <p>${t('twoFactor.lead')}</p>
 <h2>${t('twoFactor.app')}</h2>
 ${
@@ -85,7 +88,7 @@ ${
 <h2>${t('twoFactor.passkeys')}</h2>
 <p>${t('twoFactor.passkeysLead')}</p>
 <ul>${passkeys.map(({ atMs }, i) => html`<li>${since(atMs)}${remove(String(i), `${t('twoFactor.passkeys')} ${i + 1}`)}</li>`)}</ul>
-${passkeyForm(frame, formToken, question, t('twoFactor.addPasskey'))}
+${passkeyForm(frame, formToken, passkeyChallenge, t('twoFactor.addPasskey'))}
 ${
   app === null && passkeys.length === 0
     ? null
@@ -93,7 +96,7 @@ ${
 <p>${t('twoFactor.recoveryLeft', { count: recovery.length })}</p>
 <form method="post" action="${frame.root}account/recovery">${tokenField(formToken)}<button type="submit" class="quiet">${t('twoFactor.newRecovery')}</button></form>`
 }
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }
 
@@ -118,7 +121,7 @@ ${tokenField(formToken)}
 <input id="code" name="code" type="text" inputmode="numeric" autocomplete="one-time-code" maxlength="12" required>
 <button type="submit">${t('twoFactor.finish')}</button>
 </form>
-${ways(frame, formToken)}`,
+${accountNav(frame, formToken)}`,
   );
 }
 
@@ -134,7 +137,7 @@ export function recoveryPage(frame: Frame, codes: readonly string[]): string {
 }
 
 /** A form that the script fills with what the browser says of a passkey (node/partners/webmail/assets/passkey.js). */
-export interface PasskeyQuestion {
+export interface PasskeyChallenge {
   readonly act: 'make' | 'use';
   readonly challenge: string;
   readonly rpId: string;
@@ -146,14 +149,14 @@ export interface PasskeyQuestion {
 }
 
 function passkeyForm(
-  { language, root, look }: Frame,
+  { language, root, branding }: Frame,
   formToken: string,
-  { act, challenge, rpId, known, account, user }: PasskeyQuestion,
+  { act, challenge, rpId, known, account, user }: PasskeyChallenge,
   button: string,
 ): Html {
   const t = webmailTexts(language);
   const action = act === 'use' ? 'second' : 'account/passkey';
-  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${known.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${look.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
+  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${known.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${branding.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
 ${tokenField(formToken)}
 <input type="hidden" name="passkey" value="">
 <button type="submit">${button}</button>

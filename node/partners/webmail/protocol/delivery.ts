@@ -15,7 +15,7 @@ export const DELIVERY_BYTES_MAX = 1024 ** 3;
 const atMs = z.number().int().nonnegative();
 export const MAILBOX_NAME = /^[0-9a-f]{32}$/;
 /** Sealed, base64url. */
-export const ABOUT_LETTER = /^[\w-]{64,4000}$/;
+export const SEALED_METADATA = /^[\w-]{64,4000}$/;
 export const ITEM_NAME = /^[a-z]\.[A-Za-z0-9._-]{1,200}$/;
 
 export const mailboxRecordSchema = z.strictObject({
@@ -51,7 +51,7 @@ export const deliverySchema = z.strictObject({
       atMs,
       expiresAtMs: atMs.nullable(),
       /** For the gateways, who get it back with each note on the letter (message-metadata.ts). */
-      about: z.string().regex(ABOUT_LETTER).optional(),
+      about: z.string().regex(SEALED_METADATA).optional(),
       /** Not announced yet: the server says then that it is there, unless it is read. */
       announceAtMs: atMs.optional(),
     })

@@ -2,7 +2,7 @@
  * The time as the gateways have it, who say it with each question: a webmail server whose own clock is wrong must not delete letters. No
  * gateway, no time.
  */
-export const TIME_FIELD = 'x-sealgate-time';
+export const TIME_HEADER = 'x-sealgate-time';
 
 const KNOWN_MS = 600_000; // They come each second.
 

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 
-const aboutLetterSchema = z.object({
+const metadataSchema = z.object({
   v: z.literal(1),
   /** The letter's name: what is about another one is none of this one's. */
   item: z.string(),
@@ -19,13 +19,13 @@ const aboutLetterSchema = z.object({
   receipt: z.enum(['asked', 'by-policy', 'never']),
 });
 
-export type AboutLetter = z.infer<typeof aboutLetterSchema>;
+export type MessageMetadata = z.infer<typeof metadataSchema>;
 
 const SUBJECT_CHARS_MAX = 100; // The sender finds it by its beginning.
 const MESSAGE_ID_CHARS_MAX = 500;
 
 /** `publicKey`: of the gateways, raw X25519. */
-export function sealAbout(about: AboutLetter, publicKey: Uint8Array): string {
+export function sealMetadata(about: MessageMetadata, publicKey: Uint8Array): string {
   const { subject, messageId } = about;
   const short = {
     ...about,
@@ -36,12 +36,12 @@ export function sealAbout(about: AboutLetter, publicKey: Uint8Array): string {
 }
 
 /** Null: it is about another letter, or nothing was said. Rejects when the keys are away. */
-export async function openAbout(
+export async function openMetadata(
   { item, about }: { readonly item: string; readonly about?: string | undefined },
   openBox: (box: Uint8Array) => Promise<Uint8Array>,
-): Promise<AboutLetter | null> {
+): Promise<MessageMetadata | null> {
   if (about === undefined) return null;
   const opened = await openBox(Buffer.from(about, 'base64url'));
-  const read = aboutLetterSchema.safeParse(JSON.parse(Buffer.from(opened).toString('utf8')));
+  const read = metadataSchema.safeParse(JSON.parse(Buffer.from(opened).toString('utf8')));
   return read.success && read.data.item === item ? read.data : null;
 }

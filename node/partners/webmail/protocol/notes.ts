@@ -5,12 +5,12 @@
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import { ABOUT_LETTER, ITEM_NAME, MAILBOX_NAME } from './delivery.ts';
+import { ITEM_NAME, MAILBOX_NAME, SEALED_METADATA } from './delivery.ts';
 
 const about = { mailbox: z.string().regex(MAILBOX_NAME), atMs: z.number().int().nonnegative() };
 const item = z.string().regex(ITEM_NAME);
 /** With what the gateways have said about the letter. */
-const letter = { ...about, item, about: z.string().regex(ABOUT_LETTER).optional() };
+const message = { ...about, item, about: z.string().regex(SEALED_METADATA).optional() };
 
 /** How long the code of a note is good for. */
 export const CODE_MINUTES = 10;
@@ -23,18 +23,18 @@ export const noteSchema = z.discriminatedUnion('note', [
     /** Of the mailbox record: a password that was set anew inside meanwhile counts more. */
     series: z.number().int().positive(),
   }),
-  z.strictObject({ note: z.literal('read'), ...letter }),
-  z.strictObject({ note: z.literal('answered'), ...letter }),
+  z.strictObject({ note: z.literal('read'), ...message }),
+  z.strictObject({ note: z.literal('answered'), ...message }),
   /** It is there and unread at the time when it was to be announced; `cameAtMs`: the last of those that are. */
-  z.strictObject({ note: z.literal('waiting'), ...letter, cameAtMs: about.atMs }),
+  z.strictObject({ note: z.literal('waiting'), ...message, cameAtMs: about.atMs }),
   /** The first of unread letters that will go soon. */
-  z.strictObject({ note: z.literal('ending'), ...letter, endsAtMs: about.atMs }),
+  z.strictObject({ note: z.literal('ending'), ...message, endsAtMs: about.atMs }),
   /** Its time was over, or the mailbox was closed by its owner, and it was never read. */
-  z.strictObject({ note: z.literal('ended'), ...letter }),
+  z.strictObject({ note: z.literal('ended'), ...message }),
   /** The answer to a recall. */
   z.strictObject({
     note: z.literal('recalled'),
-    ...letter,
+    ...message,
     server: z.string().max(100),
     found: z.enum(['unread', 'read', 'gone']),
   }),

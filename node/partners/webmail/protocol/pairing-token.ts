@@ -13,11 +13,11 @@ export type PairingToken = z.infer<typeof tokenSchema>;
 
 const FORM = /^SGW1\.([\w-]{100,800})$/;
 
-export const writeToken = (token: PairingToken): string =>
+export const formatPairingToken = (token: PairingToken): string =>
   `SGW1.${Buffer.from(JSON.stringify(token)).toString('base64url')}`;
 
 /** Null: it is none, or a part of one is missing. */
-export function readToken(text: string): PairingToken | null {
+export function parsePairingToken(text: string): PairingToken | null {
   const [, inside = ''] = FORM.exec(text.replace(/\s+/g, '')) ?? [];
   try {
     return tokenSchema.parse(JSON.parse(Buffer.from(inside, 'base64url').toString('utf8')));

@@ -6,7 +6,7 @@ import { z } from 'zod';
 
 const count = z.number().nonnegative();
 
-export const newsSchema = z.object({
+export const pollResponseSchema = z.object({
   /** Tells the next question what is known already. */
   mark: z.string().max(100),
   /** Of its mailboxes (mailbox-store.ts); another one after a loss. */
@@ -29,7 +29,7 @@ export const newsSchema = z.object({
   lost: count,
 });
 
-export type News = z.infer<typeof newsSchema>;
+export type PollResponse = z.infer<typeof pollResponseSchema>;
 
 /** How long a question for news may wait. */
-export const NEWS_WAIT_MS = 25_000; // Below the half minute after which some firewalls forget a quiet connection.
+export const POLL_TIMEOUT_MS = 25_000; // Below the half minute after which some firewalls forget a quiet connection.

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 
-const lookSchema = z.strictObject({
+const brandingSchema = z.strictObject({
   organisation: z.string().max(300),
   colour: z.string().regex(/^#[0-9a-f]{6}$/i),
   logo: z.strictObject({ type: z.string().max(100), base64: z.string().max(1_000_000) }).nullable(),
@@ -14,7 +14,7 @@ export const sharedSettingsSchema = z.strictObject({
   v: z.literal(1),
   /** Where partners sign in. */
   url: z.string().max(500),
-  looks: z.record(z.enum(LANGUAGES), lookSchema),
+  looks: z.record(z.enum(LANGUAGES), brandingSchema),
   /** Names mailboxes by addresses (HMAC-SHA-256, base64url): whoever has it can find out whether an address has one. */
   nameKey: z.string().regex(/^[\w-]{43}$/),
   /** Raw X25519, base64url: what partners write is sealed to it. */

@@ -6,43 +6,43 @@
 import { createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
-import { type FormProblem, problemText, type ReplyLimits } from '#node/partners/page-kit/compose-form.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
+import { type ComposeLimits, type FormProblem, problemText } from '#node/partners/page-kit/compose-form.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import type { WrittenForm } from '#node/partners/webmail/compose/compose-form.ts';
-import { knownPeople, type Person } from '#node/partners/webmail/compose/contacts.ts';
-import { type DraftPlace, newUploadId } from '#node/partners/webmail/compose/drafts.ts';
-import { type AboutLetter, aboutLetter } from '#node/partners/webmail/compose/original-message.ts';
+import type { ComposeForm } from '#node/partners/webmail/compose/compose-form.ts';
+import { type Contact, knownContacts } from '#node/partners/webmail/compose/contacts.ts';
+import { type DraftRef, newUploadId } from '#node/partners/webmail/compose/drafts.ts';
+import { loadOriginal, type OriginalMessage } from '#node/partners/webmail/compose/original-message.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import { writePage } from '#node/partners/webmail/pages/compose-pages.ts';
-import { LANGUAGE_FIELD, type Session } from './session.ts';
+import { composePage } from '#node/partners/webmail/pages/compose-pages.ts';
+import { LANGUAGE_HEADER, type Session } from './session.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
 /** Who wrote longer ago is offered in the answer to that letter only. */
-const LETTERS_MAX = 500;
+const MESSAGES_MAX = 500;
 
 interface Shown {
-  readonly form: WrittenForm;
-  readonly draft: DraftPlace;
-  readonly about: AboutLetter | null;
-  readonly told?: string | null;
-  readonly done?: string;
+  readonly form: ComposeForm;
+  readonly draft: DraftRef;
+  readonly about: OriginalMessage | null;
+  readonly error?: string | null;
+  readonly notice?: string;
   readonly submission?: string;
 }
 
-export interface WritingPages {
-  readonly limits: ReplyLimits;
+export interface ComposeView {
+  readonly limits: ComposeLimits;
   formToken(): string;
-  people(): Promise<readonly Person[]>;
+  people(): Promise<readonly Contact[]>;
   /** The letter that is answered or passed on, to be closed by the caller; null: none, or it is gone. */
-  about(request: FastifyRequest, form: Pick<WrittenForm, 'kind' | 'about'>): Promise<AboutLetter | null>;
+  about(request: FastifyRequest, form: Pick<ComposeForm, 'kind' | 'about'>): Promise<OriginalMessage | null>;
   problem(request: FastifyRequest, problem: FormProblem): string;
   show(request: FastifyRequest, reply: FastifyReply, status: number, shown: Shown): Promise<FastifyReply>;
 }
 
-export const languageOf = (request: FastifyRequest): Language => request.headers[LANGUAGE_FIELD] as Language;
+export const languageOf = (request: FastifyRequest): Language => request.headers[LANGUAGE_HEADER] as Language;
 
-export function writingPages(session: Session): WritingPages {
+export function composeView(session: Session): ComposeView {
   const { shared } = session.start;
   const limits = {
     filesMax: shared.filesMax,
@@ -51,22 +51,22 @@ export function writingPages(session: Session): WritingPages {
   };
   const secret = (purpose: string): string =>
     createHmac('sha256', session.privateKey()).update(purpose).digest('base64url').slice(0, 22);
-  const people = async () => knownPeople(await latestHeaders(session.mailbox()), shared.domains);
+  const people = async () => knownContacts(await latestHeaders(session.mailbox()), shared.domains);
   return {
     limits,
     people,
     formToken: () => secret('form'),
     about: async (request, { kind, about }) =>
-      about === '' ? null : aboutLetter(session.mailbox(), about, kind, languageOf(request)),
+      about === '' ? null : loadOriginal(session.mailbox(), about, kind, languageOf(request)),
     problem: (request, problem) => problemText(languageOf(request), problem, limits),
     async show(
       request,
       reply,
       status,
-      { form, draft, about, told = null, done = null, submission = newUploadId() },
+      { form, draft, about, error = null, notice = null, submission = newUploadId() },
     ) {
-      const page = writePage(session.frame(request, null), {
-        ...{ form, draft, about, told, done, submission, limits, people: await people() },
+      const page = composePage(session.frame(request, null), {
+        ...{ form, draft, about, error, notice, submission, limits, people: await people() },
         ...{ formToken: secret('form'), owner: secret('owner'), sessionToken: session.formToken },
       });
       return sendPage(reply, status, page);
@@ -74,7 +74,7 @@ export function writingPages(session: Session): WritingPages {
   };
 }
 
-async function latestHeaders(mailbox: OpenMailbox): Promise<LetterHeader[]> {
+async function latestHeaders(mailbox: OpenMailbox): Promise<MessageHeader[]> {
   const rows = await mailbox.rows('inbox');
-  return (await mailbox.listed(rows.slice(0, LETTERS_MAX))).map(({ header }) => header);
+  return (await mailbox.listed(rows.slice(0, MESSAGES_MAX))).map(({ header }) => header);
 }

@@ -1,10 +1,10 @@
 /** The partner's account: where somebody is signed in, the way out, and the end of the account. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { problemOfChosen } from '#domain/partners/pdf/password-form.ts';
+import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
 import { KEY_FILE_BYTES_MAX } from '#domain/partners/webmail/submission.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { type Writing, writingOf } from '#node/partners/webmail/compose/composer.ts';
+import { type Composer, composerOf } from '#node/partners/webmail/compose/composer.ts';
 import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import { ownKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
 import {
@@ -17,7 +17,7 @@ import {
   passwordPage,
 } from '#node/partners/webmail/pages/account-pages.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
-import { writingPages } from './compose-view.ts';
+import { composeView } from './compose-view.ts';
 import { formOf, type Session } from './session.ts';
 import type { ListedSignIn } from './session-calls.ts';
 import { browserNames, openSignIn } from './sign-in-details.ts';
@@ -69,7 +69,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   async function problemOf(password: string, again: string): Promise<AccountPasswordForm['problem']> {
     if (password !== again) return 'differ';
     const own = [session.start.address];
-    const problem = problemOfChosen(password, { charactersMin, encryption: 'aes-256' }, own);
+    const problem = validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, own);
     if (problem) return problem;
     // The one from inside was told or mailed, and went through other hands.
     return (await isGuessable(password, own)) || (session.mustChange && (await session.isPassword(password)))
@@ -111,8 +111,8 @@ export function servePassword(app: FastifyInstance, session: Session): void {
 /** The partner's own certificate or OpenPGP key: looked at here, then sealed to the gateways. A private key is neither kept nor sent. */
 export function serveOwnKey(root: FastifyInstance, session: Session): void {
   const { start, parent, formToken } = session;
-  const pages = writingPages(session);
-  const writing = (): Writing => writingOf(session);
+  const pages = composeView(session);
+  const composer = (): Composer => composerOf(session);
 
   root.register(async (app) => {
     app.addContentTypeParser(
@@ -131,13 +131,13 @@ export function serveOwnKey(root: FastifyInstance, session: Session): void {
       const file = form?.get('key');
       if (form?.get('token') !== formToken || !(file instanceof File))
         return sendPage(reply, 422, ownKeyPage(frame, formToken, 'unknown'));
-      const octets = new Uint8Array(await file.arrayBuffer());
-      const problem = await ownKeyProblem(octets, start.address, Date.now());
+      const bytes = new Uint8Array(await file.arrayBuffer());
+      const problem = await ownKeyProblem(bytes, start.address, Date.now());
       if (problem !== null) return sendPage(reply, 422, ownKeyPage(frame, formToken, problem));
       const upload = newUploadId();
       const recipients = (await pages.people()).map((person) => person.address).slice(0, 1);
       const header = { v: 1, recipients, peerAddress: start.peer } as const;
-      await (await writing().files()).key(upload, header, octets);
+      await (await composer().files()).key(upload, header, bytes);
       const isTaken = await parent.call<boolean>('sendKey', { upload });
       return sendPage(reply, 200, ownKeySentPage(frame, formToken, isTaken));
     });

@@ -6,42 +6,42 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { readFields, takeUpload } from '#node/partners/page-kit/upload.ts';
+import { readFields, receiveUpload } from '#node/partners/page-kit/upload.ts';
 import {
-  beginForm,
+  type ComposeForm,
   EMPTY_FORM,
+  initialForm,
   readForm,
   sentHeader,
-  type WrittenForm,
 } from '#node/partners/webmail/compose/compose-form.ts';
-import { type Writing, writingOf } from '#node/partners/webmail/compose/composer.ts';
-import { isOfDomains, othersIn } from '#node/partners/webmail/compose/contacts.ts';
-import { NO_DRAFT, newUploadId, placeIn } from '#node/partners/webmail/compose/drafts.ts';
-import type { AboutLetter } from '#node/partners/webmail/compose/original-message.ts';
+import { type Composer, composerOf } from '#node/partners/webmail/compose/composer.ts';
+import { isOfDomains, otherRecipients } from '#node/partners/webmail/compose/contacts.ts';
+import { draftRefOf, NO_DRAFT, newUploadId } from '#node/partners/webmail/compose/drafts.ts';
+import type { OriginalMessage } from '#node/partners/webmail/compose/original-message.ts';
 import { draftsPage, otherAccountPage, sentPage } from '#node/partners/webmail/pages/compose-pages.ts';
-import { noLetterPage } from '#node/partners/webmail/pages/message-pages.ts';
+import { notFoundPage } from '#node/partners/webmail/pages/message-pages.ts';
 import { derivedId } from '#node/storage/spool/spool-id.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
-import { languageOf, type WritingPages, writingPages } from './compose-view.ts';
+import { type ComposeView, composeView, languageOf } from './compose-view.ts';
 import type { Session } from './session.ts';
 import { formOf, waitingNames } from './session.ts';
 
 const UPLOADS_MAX = 10; // At the same time, in one session; some MB of memory each.
 
-export function serveWriting(root: FastifyInstance, session: Session): void {
+export function serveCompose(root: FastifyInstance, session: Session): void {
   const { start, parent } = session;
   const { shared } = start;
-  const pages = writingPages(session);
+  const pages = composeView(session);
   /** The address is known when somebody has signed in. */
   const own = () => ({ address: start.address, domains: shared.domains });
   const isOurs = (one: string): boolean => isOfDomains(one, shared.domains);
-  const writing = (): Writing => writingOf(session);
+  const composer = (): Composer => composerOf(session);
   let uploads = 0;
 
   /** Before anything is read: a text that cannot be taken is given back. */
   async function isReady(sizeBytes: number): Promise<boolean> {
     try {
-      await writing().files();
+      await composer().files();
       return await parent.call<boolean>('hasRoom', { sizeBytes });
     } catch {
       return false;
@@ -49,48 +49,48 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
   }
 
   async function take(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
-    const asked = readForm(new URL(request.url, 'http://webmail').searchParams) ?? EMPTY_FORM;
-    const letter = await pages.about(request, asked);
+    const query = readForm(new URL(request.url, 'http://webmail').searchParams) ?? EMPTY_FORM;
+    const message = await pages.about(request, query);
     try {
-      if (asked.kind === 'forward' && letter === null) {
+      if (query.kind === 'forward' && message === null) {
         const fields = await readFields(request.raw, request.headers);
         const form = { ...(readForm(fields) ?? EMPTY_FORM), kind: 'new' as const, about: '' };
-        const told = webmailTexts(languageOf(request))('compose.originalGone');
-        return pages.show(request, reply, 422, { form, draft: placeIn(fields), about: null, told });
+        const error = webmailTexts(languageOf(request))('compose.originalGone');
+        return pages.show(request, reply, 422, { form, draft: draftRefOf(fields), about: null, error });
       }
-      return await takeMail(request, reply, asked, letter);
+      return await receiveMessage(request, reply, query, message);
     } finally {
-      letter?.close();
+      message?.close();
     }
   }
 
-  async function takeMail(
+  async function receiveMessage(
     request: FastifyRequest,
     reply: FastifyReply,
-    { kind, about: name }: WrittenForm,
-    letter: AboutLetter | null,
+    { kind, about: name }: ComposeForm,
+    item: OriginalMessage | null,
   ): Promise<FastifyReply> {
     const known = [
       ...(await pages.people()).map((person) => person.address),
-      ...(letter
-        ? [letter.header.writer, ...letter.replyTo, ...othersIn(letter.header, own())].filter(isOurs)
+      ...(item
+        ? [item.header.writer, ...item.replyTo, ...otherRecipients(item.header, own())].filter(isOurs)
         : []),
     ].map(addressKey);
     const isKnown = (one: string): boolean => known.includes(addressKey(one));
     const { address } = start;
     let sent = EMPTY_FORM;
     const upload = newUploadId();
-    const { files, drafts, taken } = writing();
-    const uploaded = await takeUpload(request.raw, request.headers, {
+    const { files, drafts, taken } = composer();
+    const uploaded = await receiveUpload(request.raw, request.headers, {
       file: (await files()).mail(
         upload,
         () => ({ v: 1, recipients: [...sent.to, ...sent.cc], peerAddress: start.peer }),
-        (sizeBytes, count) => sentHeader(sent, address, sizeBytes, count + (letter?.enclosed.length ?? 0)),
+        (sizeBytes, count) => sentHeader(sent, address, sizeBytes, count + (item?.enclosed.length ?? 0)),
       ),
       limits: pages.limits,
       formToken: pages.formToken(),
       fieldsFirst: true,
-      enclosed: letter?.enclosed ?? [],
+      enclosed: item?.enclosed ?? [],
       mayBeEmpty: kind === 'forward',
       head(fields) {
         const form = readForm(fields);
@@ -98,19 +98,19 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
         sent = form;
         return {
           ...{ from: address, to: form.to, cc: form.cc, subject: form.subject, atMs: Date.now() },
-          inReplyTo: kind === 'forward' ? '' : (letter?.header.messageId ?? ''),
-          references: letter?.references ?? '',
-          quoted: letter?.quoted ?? '',
+          inReplyTo: kind === 'forward' ? '' : (item?.header.messageId ?? ''),
+          references: item?.references ?? '',
+          quoted: item?.quoted ?? '',
         };
       },
     });
     const { fields, message } = uploaded;
-    const draft = placeIn(fields);
+    const draft = draftRefOf(fields);
     const again = (problem: FormProblem, status: number, submission?: string): Promise<FastifyReply> => {
       const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
-      const told = pages.problem(request, problem);
+      const error = pages.problem(request, problem);
       return pages.show(request, reply, status, {
-        ...{ form, draft, about: letter, told },
+        ...{ form, draft, about: item, error },
         ...(submission !== undefined && { submission }),
       });
     };
@@ -136,7 +136,7 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
   }
 
   root.register(async (app) => {
-    app.addContentTypeParser('multipart/form-data', (_request, _body, done) => done(null));
+    app.addContentTypeParser('multipart/form-data', (_request, _body, notice) => notice(null));
 
     // From the page of a letter.
     app.get<{ Params: { name: string }; Querystring: { all?: string } }>(
@@ -149,26 +149,26 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
     );
 
     app.get('/write', async (request, reply) => {
-      const asked = new URL(request.url, 'http://webmail').searchParams;
-      const draft = asked.get('draft');
-      const found = draft === null ? null : await writing().drafts.read(draft);
+      const query = new URL(request.url, 'http://webmail').searchParams;
+      const draft = query.get('draft');
+      const found = draft === null ? null : await composer().drafts.read(draft);
       if (draft !== null && !found) return reply.redirect('./drafts', 303); // Sent, or deleted.
-      const form = found?.form ?? readForm(asked) ?? EMPTY_FORM;
-      const letter = await pages.about(request, form);
+      const form = found?.form ?? readForm(query) ?? EMPTY_FORM;
+      const message = await pages.about(request, form);
       try {
         const isBegun = found !== null || form.kind === 'new';
-        if (!letter && !isBegun) return sendPage(reply, 404, noLetterPage(session.frame(request, null)));
+        if (!message && !isBegun) return sendPage(reply, 404, notFoundPage(session.frame(request, null)));
         const shown =
-          letter && !found && form.kind !== 'new'
-            ? beginForm(form.kind, form.about, letter.header, own(), letter.replyTo)
+          message && !found && form.kind !== 'new'
+            ? initialForm(form.kind, form.about, message.header, own(), message.replyTo)
             : form;
         return await pages.show(request, reply, 200, {
           form: shown,
           draft: found?.place ?? NO_DRAFT,
-          about: letter,
+          about: message,
         });
       } finally {
-        letter?.close();
+        message?.close();
       }
     });
 
@@ -177,9 +177,9 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
       const isPossible = uploads < UPLOADS_MAX && (await isReady(sizeBytes));
       if (!isPossible) {
         const fields = await readFields(request.raw, request.headers);
-        const told = pages.problem(request, 'unavailableText');
+        const error = pages.problem(request, 'unavailableText');
         const form = readForm(fields) ?? EMPTY_FORM;
-        return pages.show(request, reply, 503, { form, draft: placeIn(fields), about: null, told });
+        return pages.show(request, reply, 503, { form, draft: draftRefOf(fields), about: null, error });
       }
       uploads += 1;
       try {
@@ -191,10 +191,10 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
 
     app.get<{ Params: { id: string } }>('/written/:id/sent', async (request, reply) => {
       const { id } = request.params;
-      const letter = await session.mailbox().letter(`s.${id}`);
-      letter?.close();
-      const isTaken = writing().taken.has(id) || !(await waitingNames(parent)).includes(`s.${id}`);
-      const { to, cc } = letter?.header ?? { to: '', cc: '' };
+      const message = await session.mailbox().message(`s.${id}`);
+      message?.close();
+      const isTaken = composer().taken.has(id) || !(await waitingNames(parent)).includes(`s.${id}`);
+      const { to, cc } = message?.header ?? { to: '', cc: '' };
       const people = [to, cc].filter((some) => some !== '').join(', ');
       const page = sentPage(session.frame(request, null), { people, isTaken }, session.formToken);
       return sendPage(reply, 200, page);
@@ -205,8 +205,8 @@ export function serveWriting(root: FastifyInstance, session: Session): void {
 }
 
 /** `app` hands over forms with files unread. */
-function serveDrafts(app: FastifyInstance, session: Session, pages: WritingPages): void {
-  const writing = (): Writing => writingOf(session);
+function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView): void {
+  const composer = (): Composer => composerOf(session);
 
   /** The script asks for JSON; without one it is a button. */
   app.post('/draft', async (request, reply) => {
@@ -216,31 +216,31 @@ function serveDrafts(app: FastifyInstance, session: Session, pages: WritingPages
       const page = otherAccountPage(session.frame(request, null), fields.get('message') ?? '');
       return sendPage(reply, 422, page);
     }
-    const draft = placeIn(fields);
+    const draft = draftRefOf(fields);
     try {
-      const { place, isApart } = await writing().drafts.keep(draft, form);
+      const { place, isApart } = await composer().drafts.keep(draft, form);
       if (request.headers.accept === 'application/json') return { ...place, isApart };
       const t = webmailTexts(languageOf(request));
-      const done = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
-      const letter = await pages.about(request, form);
-      const shown = await pages.show(request, reply, 200, { form, draft: place, about: letter, done });
-      letter?.close();
+      const notice = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
+      const message = await pages.about(request, form);
+      const shown = await pages.show(request, reply, 200, { form, draft: place, about: message, notice });
+      message?.close();
       return shown;
     } catch {
       // A full disk, or a server that ends: the text is still there.
-      const told = pages.problem(request, 'unavailableText');
-      return pages.show(request, reply, 503, { form, draft, about: null, told });
+      const error = pages.problem(request, 'unavailableText');
+      return pages.show(request, reply, 503, { form, draft, about: null, error });
     }
   });
 
   app.get('/drafts', async (request, reply) => {
-    const list = await writing().drafts.list();
+    const list = await composer().drafts.list();
     return sendPage(reply, 200, draftsPage(session.frame(request, null), list, session.formToken));
   });
 
   app.post('/drafts', async (request, reply) => {
     const fields = formOf(request, session);
-    if (fields) await writing().drafts.remove(fields.get('draft') ?? '');
+    if (fields) await composer().drafts.remove(fields.get('draft') ?? '');
     return reply.redirect('./drafts', 303);
   });
 }

@@ -2,23 +2,23 @@
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { safeName } from '#domain/partners/pdf/attachment-name.ts';
-import { problemOfChosen } from '#domain/partners/pdf/password-form.ts';
+import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
 import { PDF_LABELS, standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
 import type { Frame } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { chooseForm, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
+import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
-import { documentHeaders, documentOctets } from '#node/partners/webmail/mailbox/message-document.ts';
-import { letterFiles, letterParts, readLetter } from '#node/partners/webmail/mailbox/message-parts.ts';
-import { dayWords } from '#node/partners/webmail/mailbox/texts.ts';
+import { documentBytes, documentHeaders } from '#node/partners/webmail/mailbox/message-document.ts';
+import { messageFiles, messageParts, parseMessage } from '#node/partners/webmail/mailbox/message-parts.ts';
+import { formatRelativeDay } from '#node/partners/webmail/mailbox/texts.ts';
 import { zipStream } from '#node/partners/webmail/mailbox/zip-stream.ts';
 import { partsInOne, rowsHtml } from '#node/partners/webmail/pages/message-body.ts';
-import { letterPage } from '#node/partners/webmail/pages/message-pages.ts';
+import { messagePage } from '#node/partners/webmail/pages/message-pages.ts';
 import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
-import { type Asked, isOpenedByReader, noLetter, withLetter } from './message-request.ts';
+import { isOpenedByReader, type MessageRoute, sendNotFound, withMessage } from './message-request.ts';
 import type { Session } from './session.ts';
 
 /** Our own pages show foreign HTML in frames of this server; all else stays forbidden (node/platform/http/security-headers.ts). */
@@ -38,22 +38,22 @@ const PRINTED = new Html(
   '<style>body{margin:1rem auto;max-width:50rem;padding:0 1rem}h1{font-size:1.4rem;line-height:1.3}</style>',
 );
 
-export function serveLetter(app: FastifyInstance, session: Session): void {
+export function serveMessage(app: FastifyInstance, session: Session): void {
   const { parent, formToken } = session;
 
-  app.get<Asked>('/letters/:name', (request, reply) =>
-    withLetter(session, request, reply, async (letter) => {
-      const { row, header, newer, older } = letter;
+  app.get<MessageRoute>('/letters/:name', (request, reply) =>
+    withMessage(session, request, reply, async (message) => {
+      const { row, header, newer, older } = message;
       const { name } = row;
       const frame = session.frame(request, `letters/${name}`);
-      const showsInternet = request.query.pictures === '1';
-      const read = readLetter(letter.octets);
-      const text = read && (await letterParts(read, { language: frame.language, showsInternet }));
+      const showsRemoteImages = request.query.pictures === '1';
+      const read = parseMessage(message.octets);
+      const text = read && (await messageParts(read, { language: frame.language, showsRemoteImages }));
       const isAgain = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
       if (isAgain && isNew(row)) await parent.call('setNew', { name, is: false });
-      const page = letterPage(frame, {
-        ...{ name, header, text, showsInternet, newer, older, formToken, ofPdf: session.start.ofPdf },
-        files: read && text ? letterFiles(read, text, frame.language) : [],
+      const page = messagePage(frame, {
+        ...{ name, header, text, showsRemoteImages, newer, older, formToken, ofPdf: session.start.ofPdf },
+        files: read && text ? messageFiles(read, text, frame.language) : [],
         fileOf: (picture) => read?.content.attachments.findIndex(({ entity }) => entity === picture) ?? -1,
       });
       return sendPage(reply.header('content-security-policy', PAGE_POLICY), 200, page);
@@ -61,82 +61,80 @@ export function serveLetter(app: FastifyInstance, session: Session): void {
   );
 
   /** The HTML with this number. */
-  app.get<Asked>('/letters/:name/text/:number', (request, reply) =>
-    withLetter(session, request, reply, async (letter, stream) => {
+  app.get<MessageRoute>('/letters/:name/text/:number', (request, reply) =>
+    withMessage(session, request, reply, async (message, stream) => {
       const { language } = session.frame(request, null);
-      const showsInternet = request.query.pictures === '1';
-      const read = readLetter(letter.octets);
-      const { parts } = read ? await letterParts(read, { language, showsInternet }) : { parts: [] };
+      const showsRemoteImages = request.query.pictures === '1';
+      const read = parseMessage(message.octets);
+      const { parts } = read ? await messageParts(read, { language, showsRemoteImages }) : { parts: [] };
       const part = parts.filter(({ kind }) => kind === 'html')[Number(request.params.number)];
-      if (!read || part?.kind !== 'html') return noLetter(session, request, reply);
+      if (!read || part?.kind !== 'html') return sendNotFound(session, request, reply);
       const { pieces, hasColours } = part.clean;
       const document = { title: '', language, pieces, canBeDark: !hasColours };
       return reply
-        .headers(documentHeaders(showsInternet))
-        .send(stream(documentOctets(read.octets, document)));
+        .headers(documentHeaders(showsRemoteImages))
+        .send(stream(documentBytes(read.octets, document)));
     }),
   );
 
-  app.get<Asked>('/letters/:name/print', (request, reply) =>
-    withLetter(session, request, reply, async (letter, stream): Promise<FastifyReply> => {
+  app.get<MessageRoute>('/letters/:name/print', (request, reply) =>
+    withMessage(session, request, reply, async (message, stream): Promise<FastifyReply> => {
       const { language } = session.frame(request, null);
-      const read = readLetter(letter.octets);
-      if (!read) return noLetter(session, request, reply);
-      const text = await letterParts(read, { language, showsInternet: false });
-      const { from, to, cc, subject, atMs } = letter.header;
+      const read = parseMessage(message.octets);
+      if (!read) return sendNotFound(session, request, reply);
+      const text = await messageParts(read, { language, showsRemoteImages: false });
+      const { from, to, cc, subject, atMs } = message.header;
       const labels = PDF_LABELS[language];
-      const names = letterFiles(read, text, language).map(({ name }) => name);
+      const names = messageFiles(read, text, language).map(({ name }) => name);
       const title = html`${subject || labels.noSubject}`;
       const heading = html`${PRINTED}<h1>${title}</h1>${rowsHtml([
         [labels.from, from],
         [labels.to, to],
         [labels.cc, cc],
-        [labels.date, dayWords(language, atMs, 0)],
+        [labels.date, formatRelativeDay(language, atMs, 0)],
         [labels.attachments, names.join('\n')],
       ])}<hr>`;
       const pieces = [heading.text, ...partsInOne(text.parts, language)];
       const document = { title: title.text, language, pieces, canBeDark: false };
-      return reply.headers(documentHeaders(false)).send(stream(documentOctets(read.octets, document)));
+      return reply.headers(documentHeaders(false)).send(stream(documentBytes(read.octets, document)));
     }),
   );
 }
 
 /** What a partner takes along from a letter: its files, or the letter itself. */
 export function serveFiles(app: FastifyInstance, session: Session): void {
-  app.get<Asked>('/letters/:name/files/:number', (request, reply) =>
-    withLetter(session, request, reply, async (letter, stream) => {
+  app.get<MessageRoute>('/letters/:name/files/:number', (request, reply) =>
+    withMessage(session, request, reply, async (message, stream) => {
       const { language } = session.frame(request, null);
-      const read = readLetter(letter.octets);
+      const read = parseMessage(message.octets);
       const files = read
-        ? letterFiles(read, await letterParts(read, { language, showsInternet: false }), language)
+        ? messageFiles(read, await messageParts(read, { language, showsRemoteImages: false }), language)
         : [];
       const file = files[Number(request.params.number)];
-      if (!file) return noLetter(session, request, reply);
+      if (!file) return sendNotFound(session, request, reply);
       return reply.headers(fileHeaders(file, request.query.look === '1')).send(stream(file.content()));
     }),
   );
 
-  app.get<Asked>('/letters/:name/files.zip', (request, reply) =>
-    withLetter(session, request, reply, async (letter, stream) => {
+  app.get<MessageRoute>('/letters/:name/files.zip', (request, reply) =>
+    withMessage(session, request, reply, async (message, stream) => {
       const { language } = session.frame(request, null);
-      const read = readLetter(letter.octets);
-      if (!read) return noLetter(session, request, reply);
-      const text = await letterParts(read, { language, showsInternet: false });
+      const read = parseMessage(message.octets);
+      if (!read) return sendNotFound(session, request, reply);
+      const text = await messageParts(read, { language, showsRemoteImages: false });
       const name = `${webmailTexts(language)('mailbox.zipName')}.zip`;
-      const files = letterFiles(read, text, language);
+      const files = messageFiles(read, text, language);
       return reply
         .headers(fileHeaders({ name, type: 'application/zip' }, false))
-        .send(stream(zipStream(files, letter.header.atMs)));
+        .send(stream(zipStream(files, message.header.atMs)));
     }),
   );
 
-  app.get<Asked>('/letters/:name/message.eml', (request, reply) =>
-    withLetter(session, request, reply, async ({ header, octets }, stream) => {
+  app.get<MessageRoute>('/letters/:name/message.eml', (request, reply) =>
+    withMessage(session, request, reply, async ({ header, octets: bytes }, stream) => {
       const t = webmailTexts(session.frame(request, null).language);
       const name = safeName(`${header.subject || t('mailbox.noSubject')}.eml`, 'message.eml');
-      return reply
-        .headers(fileHeaders({ name, type: 'message/rfc822' }, false))
-        .send(stream(octets.chunks()));
+      return reply.headers(fileHeaders({ name, type: 'message/rfc822' }, false)).send(stream(bytes.chunks()));
     }),
   );
 }
@@ -148,7 +146,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
 
   function form(frame: Frame, problem: PasswordForm['problem']): string {
     const t = webmailTexts(frame.language);
-    return chooseForm(
+    return choosePasswordPage(
       frame,
       { title: t('mailbox.savePdf'), lead: t('mailbox.pdfLead'), button: t('mailbox.save') },
       { charactersMin, problem, formToken },
@@ -157,48 +155,50 @@ export function servePdf(app: FastifyInstance, session: Session): void {
 
   function problemOf(password: string, again: string): PasswordForm['problem'] {
     if (password !== again) return 'differ';
-    return problemOfChosen(password, { charactersMin, encryption: 'aes-256' }, []);
+    return validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, []);
   }
 
-  app.get<Asked>('/letters/:name/pdf', (request, reply) =>
-    withLetter(session, request, reply, async () =>
+  app.get<MessageRoute>('/letters/:name/pdf', (request, reply) =>
+    withMessage(session, request, reply, async () =>
       sendPage(reply, 200, form(session.frame(request, null), null)),
     ),
   );
 
-  app.post<Asked>('/letters/:name/pdf', (request, reply) =>
-    withLetter(session, request, reply, async ({ octets, header }, stream) => {
+  app.post<MessageRoute>('/letters/:name/pdf', (request, reply) =>
+    withMessage(session, request, reply, async ({ octets: bytes, header }, stream) => {
       const fields = request.body as URLSearchParams;
       const frame = session.frame(request, null);
-      const { language, look } = frame;
+      const { language, branding } = frame;
       const password = fields.get('password') ?? '';
       const problem =
         fields.get('token') === formToken ? problemOf(password, fields.get('again') ?? '') : 'differ';
       if (problem !== null) return sendPage(reply, 422, form(frame, problem));
-      const read = readLetter(octets);
-      if (!read) return noLetter(session, request, reply);
+      const read = parseMessage(bytes);
+      if (!read) return sendNotFound(session, request, reply);
       // Nine of ten sessions never need it, and it is larger than all else.
       const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');
-      const made = makePdf({
+      const created = makePdf({
         ...{ octets: read.octets, entity: read.entity, language, password },
-        template: templateOf(look, language),
+        template: templateOf(branding, language),
         algorithm: 'aes-256',
         recipient: session.start.address,
         reply: null,
         attachOriginal: false,
         nowMs: Date.now(),
       });
-      if ('refused' in made) return sendPage(reply, 422, form(frame, 'odd-character'));
+      if ('refused' in created) return sendPage(reply, 422, form(frame, 'odd-character'));
       const name = safeName(
         `${header.subject || webmailTexts(language)('mailbox.noSubject')}.pdf`,
         'message.pdf',
       );
-      return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(made.pieces));
+      return reply
+        .headers(fileHeaders({ name, type: 'application/pdf' }, false))
+        .send(stream(created.pieces));
     }),
   );
 }
 
-function templateOf({ organisation, logo }: Frame['look'], language: Frame['language']): PdfTemplate {
+function templateOf({ organisation, logo }: Frame['branding'], language: Frame['language']): PdfTemplate {
   const template = standardTemplate(organisation, language);
   const isPicture = logo !== null && /^image\/(?:png|jpeg)$/.test(logo.type);
   return isPicture ? { ...template, logo: Buffer.from(logo.base64, 'base64') } : template;

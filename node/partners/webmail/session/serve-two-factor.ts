@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import {
-  afterCode,
+  consumeCode,
   hasSecondFactor,
   NO_SECOND_FACTOR,
   type SecondFactor,
@@ -13,9 +13,9 @@ import {
 import {
   appPage,
   recoveryPage,
-  type SecondStep,
   secondFactorPage,
-  secondStepPage,
+  type TwoFactorPrompt,
+  twoFactorPromptPage,
 } from '#node/partners/webmail/pages/two-factor-pages.ts';
 import { CODE_MINUTES } from '#node/partners/webmail/protocol/notes.ts';
 import { newPasskey, placeOf, signingPasskey } from '#node/platform/auth/passkey.ts';
@@ -35,7 +35,7 @@ export interface Step {
   readonly language: () => Language;
 }
 
-export function serveSecondStep(app: FastifyInstance, session: Session, step: Step): void {
+export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, step: Step): void {
   const { parent, formToken, start } = session;
   const challenge = randomBytes(32).toString('base64url');
   let tries = 0;
@@ -45,14 +45,14 @@ export function serveSecondStep(app: FastifyInstance, session: Session, step: St
   async function mailCode(): Promise<NonNullable<typeof mailed>> {
     if (mailed) return mailed;
     const code = String(randomInt(10 ** MAIL_CODE_DIGITS)).padStart(MAIL_CODE_DIGITS, '0');
-    const isNear = await parent.call<boolean>('mailCode', { code, language: step.language() });
-    mailed = { code, atMs: Date.now(), isAway: !isNear };
+    const isConnected = await parent.call<boolean>('mailCode', { code, language: step.language() });
+    mailed = { code, atMs: Date.now(), isAway: !isConnected };
     return mailed;
   }
 
   async function show(request: FastifyRequest, reply: FastifyReply, isWrong: boolean): Promise<FastifyReply> {
     const factor = session.second();
-    const code: SecondStep['code'] = hasSecondFactor(factor)
+    const code: TwoFactorPrompt['code'] = hasSecondFactor(factor)
       ? factor.app
         ? 'app'
         : 'recovery'
@@ -63,7 +63,7 @@ export function serveSecondStep(app: FastifyInstance, session: Session, step: St
     const { rpId } = placeOf(start.shared.url);
     const passkey =
       known.length === 0 ? null : { act: 'use' as const, challenge, rpId, known, account: '', user: '' };
-    const page = secondStepPage(session.frame(request, 'second'), { formToken, code, passkey, isWrong });
+    const page = twoFactorPromptPage(session.frame(request, 'second'), { formToken, code, passkey, isWrong });
     return sendPage(reply, isWrong ? 403 : 200, page);
   }
 
@@ -73,7 +73,7 @@ export function serveSecondStep(app: FastifyInstance, session: Session, step: St
     const code = form.get('code') ?? '';
     const passkey = form.get('passkey') ?? '';
     if (!hasSecondFactor(factor)) return isMailed(code) ? factor : null;
-    if (passkey === '') return afterCode(factor, code, Date.now() + start.clockLateMs);
+    if (passkey === '') return consumeCode(factor, code, Date.now() + start.clockLateMs);
     return signingPasskey(passkey, factor.passkeys, challenge, placeOf(start.shared.url)) && factor;
   }
 
@@ -120,10 +120,10 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
   function show(
     request: FastifyRequest,
     reply: FastifyReply,
-    trouble: Parameters<typeof secondFactorPage>[4],
+    problem: Parameters<typeof secondFactorPage>[4],
   ): FastifyReply {
     const factor = session.second();
-    const question = {
+    const passkeyChallenge = {
       ...{
         act: 'make' as const,
         challenge,
@@ -136,11 +136,11 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     const page = secondFactorPage(
       session.frame(request, 'account/second'),
       factor,
-      question,
+      passkeyChallenge,
       formToken,
-      trouble,
+      problem,
     );
-    return sendPage(reply, trouble ? 403 : 200, page);
+    return sendPage(reply, problem ? 403 : 200, page);
   }
 
   /** The first one comes with recovery codes. */
@@ -164,7 +164,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     isWrong: boolean,
   ): Promise<FastifyReply> {
     const frame = session.frame(request, 'account/app');
-    const issuer = frame.look.organisation || placeOf(start.shared.url).rpId;
+    const issuer = frame.branding.organisation || placeOf(start.shared.url).rpId;
     const picture = await qrCodeImage(totpUri(secret, issuer, session.start.address));
     return sendPage(reply, isWrong ? 422 : 200, appPage(frame, { secret, picture }, formToken, isWrong));
   }
@@ -187,12 +187,14 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     const form = formOf(request, session);
     if (!form) return reply.code(403).send();
     const factor = session.second();
-    const made = newPasskey(form.get('passkey') ?? '', challenge, placeOf(start.shared.url), Date.now());
+    const created = newPasskey(form.get('passkey') ?? '', challenge, placeOf(start.shared.url), Date.now());
     challenge = randomBytes(32).toString('base64url');
     const isNew =
-      made && factor.passkeys.length < PASSKEYS_MAX && !factor.passkeys.some(({ id }) => id === made.id);
+      created &&
+      factor.passkeys.length < PASSKEYS_MAX &&
+      !factor.passkeys.some(({ id }) => id === created.id);
     if (!isNew) return show(request, reply, 'passkey');
-    return keep(request, reply, { ...factor, passkeys: [...factor.passkeys, made] });
+    return keep(request, reply, { ...factor, passkeys: [...factor.passkeys, created] });
   });
 
   app.post('/account/recovery', async (request, reply) => {

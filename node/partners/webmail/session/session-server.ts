@@ -27,10 +27,10 @@ import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { boxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { serveAccount, serveOwnKey, servePassword } from './serve-account.ts';
-import { serveWriting } from './serve-compose.ts';
-import { serveLetters } from './serve-folders.ts';
-import { serveSecondFactor, serveSecondStep } from './serve-two-factor.ts';
-import { formOf, KEY_FIELD, LANGUAGE_FIELD, type Session, type SignInForm } from './session.ts';
+import { serveCompose } from './serve-compose.ts';
+import { serveFolders } from './serve-folders.ts';
+import { serveSecondFactor, serveTwoFactorPrompt } from './serve-two-factor.ts';
+import { formOf, KEY_HEADER, LANGUAGE_HEADER, type Session, type SignInForm } from './session.ts';
 import { SESSION_MS_MAX, type SessionStart } from './session-calls.ts';
 import { sealSignIn } from './sign-in-details.ts';
 
@@ -39,10 +39,10 @@ const IDLE_MS = 30 * 60_000;
 const HALF_OPEN_MS = 15 * 60_000;
 /** Whoever found an open mailbox and guesses its password has to sign in then, where wrong ones are counted. */
 const GUESSES_MAX = 6;
-const ANSWERED_MS = 500;
+const EXIT_DELAY_MS = 500;
 const FORM_BYTES_MAX = 1024 * 1024;
 /** Of somebody who does not exist: it takes as long as a wrong password. */
-const NOBODY = lockWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
+const DUMMY_LOCK = lockWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
 
 const moreOf = (frame: Frame): Frame['more'] => ({
   nav: mailboxNav(frame),
@@ -78,7 +78,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
       if (guesses > GUESSES_MAX || lock === null) return false;
       const isRight = (await openWithPassword(password, lock)) !== null;
       if (isRight) guesses = 0;
-      else if (guesses >= GUESSES_MAX) setTimeout(() => process.exit(0), ANSWERED_MS);
+      else if (guesses >= GUESSES_MAX) setTimeout(() => process.exit(0), EXIT_DELAY_MS);
       return isRight;
     },
     async setPassword(password) {
@@ -94,9 +94,9 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
       second = factor;
     },
     frame(request, here) {
-      const language = request.headers[LANGUAGE_FIELD] as Language;
+      const language = request.headers[LANGUAGE_HEADER] as Language;
       const root = rootOf(request);
-      const frame = { language, look: start.shared.looks[language], root, here };
+      const frame = { language, branding: start.shared.looks[language], root, here };
       if (session.mustChange || mailbox === null) return frame;
       const more = moreOf(frame);
       return { ...frame, more: start.ofPdf && more ? { ...more, nav: html`` } : more };
@@ -115,7 +115,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
   setTimeout(() => process.exit(0), SESSION_MS_MAX).unref();
   acceptForms(app);
   app.addHook('onRequest', async (request, reply) => {
-    if (request.headers[KEY_FIELD] !== start.key) return reply.code(403).send();
+    if (request.headers[KEY_HEADER] !== start.key) return reply.code(403).send();
     const { url: route } = request.routeOptions; // However the place is written.
     if (route === '/open') return signIn === null ? undefined : reply.code(403).send();
     if (boxKey === null) return reply.code(403).send();
@@ -144,7 +144,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     const form = request.body as SignInForm;
     signIn = { ...form, password: '' };
     Object.assign(start, { address: form.address, peer: form.peer });
-    const found = await openWithPassword(form.password, lock ?? (await NOBODY));
+    const found = await openWithPassword(form.password, lock ?? (await DUMMY_LOCK));
     // The mailbox of a PDF is named in its link; an account belongs to an address.
     const isNamed = MAILBOX_NAME.test(form.address) === start.ofPdf;
     if (found === null || lock === null || !isNamed) {
@@ -158,7 +158,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     if (isWhole) await enter();
     return reply.code(isWhole ? 204 : 202).send();
   });
-  serveSecondStep(app, session, {
+  serveTwoFactorPrompt(app, session, {
     enter,
     next: () => opened(signIn).next,
     language: () => opened(signIn).language,
@@ -168,9 +168,9 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     session.endAfter(reply);
     return reply.redirect('./signed-out', 303);
   });
-  serveLetters(app, session);
+  serveFolders(app, session);
   if (!start.ofPdf) {
-    serveWriting(app, session);
+    serveCompose(app, session);
     serveOwnKey(app, session);
     servePassword(app, session);
     serveSecondFactor(app, session);

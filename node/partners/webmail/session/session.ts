@@ -44,8 +44,8 @@ export interface Session {
 }
 
 /** What the process for browsers says of each request. */
-export const KEY_FIELD = 'x-sealgate-session';
-export const LANGUAGE_FIELD = 'x-sealgate-language';
+export const KEY_HEADER = 'x-sealgate-session';
+export const LANGUAGE_HEADER = 'x-sealgate-language';
 
 /** Null when it was not sent by a page of this session. */
 export function formOf(

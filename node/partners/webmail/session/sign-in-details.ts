@@ -5,15 +5,15 @@ import { openWithPrivateKey, sealToPublicKey } from '#node/storage/spool/sealed-
 
 const schema = z.object({ browser: z.string(), peer: z.string() });
 
-type SignInFacts = z.infer<typeof schema>;
+type SignInDetails = z.infer<typeof schema>;
 
-export function sealSignIn(facts: SignInFacts, publicKey: string): string {
+export function sealSignIn(facts: SignInDetails, publicKey: string): string {
   const text = Buffer.from(JSON.stringify(facts));
   return sealToPublicKey(Buffer.from(publicKey, 'base64url'), text).toString('base64url');
 }
 
 /** Null: of an earlier account at the same address. */
-export function openSignIn(sealed: string, privateKey: KeyObject): SignInFacts | null {
+export function openSignIn(sealed: string, privateKey: KeyObject): SignInDetails | null {
   try {
     const text = openWithPrivateKey(privateKey, Buffer.from(sealed, 'base64url')).toString('utf8');
     return schema.parse(JSON.parse(text));

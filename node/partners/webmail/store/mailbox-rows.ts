@@ -6,12 +6,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { type PasswordLock, passwordLockSchema } from '#domain/partners/webmail/password-lock.ts';
 import {
-  ABOUT_LETTER,
   ITEM_NAME,
   type MailboxRecord,
   mailboxRecordSchema,
+  SEALED_METADATA,
 } from '#node/partners/webmail/protocol/delivery.ts';
-import { mergedOwner, type OwnerRow, ownerRowSchema } from './owner-row.ts';
+import { mergeOwnerRows, type OwnerRow, ownerRowSchema } from './owner-row.ts';
 
 export interface MailboxRow {
   readonly record: MailboxRecord;
@@ -67,7 +67,7 @@ export const isUnread = ({ name, readAtMs }: ItemRow): boolean =>
   name.startsWith('m.') && readAtMs === undefined;
 
 /** Nobody sees it any more. */
-export const isTakenBack = ({ recalledAtMs, readAtMs }: ItemRow): boolean =>
+export const isRecalled = ({ recalledAtMs, readAtMs }: ItemRow): boolean =>
   recalledAtMs !== undefined && readAtMs === undefined;
 
 /** As another server tells it. */
@@ -79,7 +79,7 @@ export const itemRowSchema: z.ZodType<ItemRow> = z.object({
   sizeBytes: z.number().int().nonnegative(),
   edition: z.string().max(40).optional(),
   sealedTo: z.string().max(43).optional(),
-  about: z.string().regex(ABOUT_LETTER).optional(),
+  about: z.string().regex(SEALED_METADATA).optional(),
   announceAtMs: z.number().optional(),
   newAgain: z.object({ is: z.boolean(), atMs: z.number() }).optional(),
   ...(Object.fromEntries(MARKS.map((name) => [name, mark])) as Record<(typeof MARKS)[number], typeof mark>),
@@ -95,7 +95,7 @@ const KEY_MARK_CHARS = 16;
 export const keyMark = (publicKey: string): string => publicKey.slice(0, KEY_MARK_CHARS);
 
 /** Its owner can read it: it is not of an account that was given another key since. */
-export const isOf = ({ record }: MailboxRow, { sealedTo }: ItemRow): boolean =>
+export const isReadableBy = ({ record }: MailboxRow, { sealedTo }: ItemRow): boolean =>
   sealedTo === undefined || sealedTo === keyMark(record.publicKey);
 
 /** A later password from inside opens it again. */
@@ -105,10 +105,10 @@ export const isClosedByOwner = ({ record, owner }: MailboxRow): boolean =>
 /** Of two that say the same of themselves any will do, as long as each server takes the same one. */
 const greater = <T>(one: T, other: T): T => (JSON.stringify(other) > JSON.stringify(one) ? other : one);
 
-export function mergedMailbox(known: MailboxRow, other: MailboxRow): MailboxRow {
+export function mergeMailboxRows(known: MailboxRow, other: MailboxRow): MailboxRow {
   const isOwned = known.owner !== undefined || other.owner !== undefined;
   const parts = openParts(known, other);
-  const owner = isOwned && { owner: mergedOwner(known.owner, other.owner, parts.record.secondRemoved) };
+  const owner = isOwned && { owner: mergeOwnerRows(known.owner, other.owner, parts.record.secondRemoved) };
   const merged = { ...parts, ...owner };
   return isDeepStrictEqual(merged, known) ? known : merged;
 }
@@ -147,7 +147,7 @@ export function isNewer(known: ItemRow, other: ItemRow): boolean {
   return (other.edition ?? '') > (known.edition ?? '');
 }
 
-export function mergedItem(known: ItemRow, other: ItemRow): ItemRow {
+export function mergeItemRows(known: ItemRow, other: ItemRow): ItemRow {
   const isSame = !isNewer(known, other) && !isNewer(other, known);
   const base = isSame
     ? greater(contentOf(known), contentOf(other))

@@ -14,15 +14,15 @@ import { type ItemFiles, openItemFiles } from './item-files.ts';
 import {
   type ItemRow,
   isNewer,
-  isOf,
-  isTakenBack,
+  isReadableBy,
+  isRecalled,
   isUnread,
   keyMark,
   type MailboxRow,
-  mergedItem,
-  mergedMailbox,
+  mergeItemRows,
+  mergeMailboxRows,
 } from './mailbox-rows.ts';
-import { type Change, type Derived, RowBook } from './row-store.ts';
+import { type Change, type Derived, RowStore } from './row-store.ts';
 
 /** How long two servers may be apart and still agree on what is gone. */
 const GONE_KEPT_MS = 30 * DAY_MS;
@@ -47,12 +47,12 @@ export interface DueItem {
 }
 
 export class MailboxStore {
-  readonly #rows: RowBook;
+  readonly #rows: RowStore;
   readonly #files: ItemFiles;
   /** Items that are being written: the next one of the same name waits. */
   readonly #busy = new Map<string, Promise<unknown>>();
 
-  private constructor(rows: RowBook, files: ItemFiles) {
+  private constructor(rows: RowStore, files: ItemFiles) {
     this.#rows = rows;
     this.#files = files;
   }
@@ -65,7 +65,7 @@ export class MailboxStore {
   ): Promise<MailboxStore> {
     const files = await openItemFiles(folder, freeBytesMin);
     try {
-      return new MailboxStore(await RowBook.open({ folder: join(folder, 'rows'), derive, onBroken }), files);
+      return new MailboxStore(await RowStore.open({ folder: join(folder, 'rows'), derive, onBroken }), files);
     } catch (error) {
       await files.close();
       throw error;
@@ -93,21 +93,21 @@ export class MailboxStore {
   }
 
   /** A letter goes that nobody has read, since its reader has a new account with another key. */
-  onUnreadable: (mailbox: string, letter: ItemRow) => void = () => {};
+  onUnreadable: (mailbox: string, message: ItemRow) => void = () => {};
 
   /** What lies there sealed to another key goes: nobody can read it any more. */
   async mergeMailbox(row: MailboxRow): Promise<void> {
     const { mailbox } = row.record;
-    const { before, after } = await this.#rows.merge(mailboxKey(mailbox), row, mergedMailbox);
+    const { before, after } = await this.#rows.merge(mailboxKey(mailbox), row, mergeMailboxRows);
     if (before === undefined || before.record.publicKey === after.record.publicKey) return;
     for (const item of await this.#rows.below<ItemRow>(itemKey(mailbox, '')))
-      if (!isOf(after, item)) await this.dropUnreadable(mailbox, item);
+      if (!isReadableBy(after, item)) await this.dropUnreadable(mailbox, item);
   }
 
   /** Sealed to another key than that of its owner. */
   async dropUnreadable(mailbox: string, item: ItemRow): Promise<void> {
     if (item.goneAtMs !== undefined) return;
-    if (isUnread(item) && !isTakenBack(item)) this.onUnreadable(mailbox, item);
+    if (isUnread(item) && !isRecalled(item)) this.onUnreadable(mailbox, item);
     await this.mergeItem(mailbox, { ...item, goneAtMs: Date.now() });
   }
 
@@ -116,7 +116,7 @@ export class MailboxStore {
     const owner = await this.mailbox(mailbox);
     const rows = await this.#rows.below<ItemRow>(itemKey(mailbox, ''));
     return rows.filter(
-      (row) => row.goneAtMs === undefined && !isTakenBack(row) && (owner === null || isOf(owner, row)),
+      (row) => row.goneAtMs === undefined && !isRecalled(row) && (owner === null || isReadableBy(owner, row)),
     );
   }
 
@@ -148,7 +148,7 @@ export class MailboxStore {
       return;
     }
     const draft = await this.#files.write(content);
-    await this.#inTurn(itemKey(mailbox, item.name), async () => {
+    await this.#serialise(itemKey(mailbox, item.name), async () => {
       const row = { ...item, sizeBytes: draft.sizeBytes };
       const now = await this.item(mailbox, item.name);
       if (now && !this.isWanted(mailbox, now, row)) this.#files.drop(draft);
@@ -165,7 +165,7 @@ export class MailboxStore {
 
   /** What is known of an item whose octets are here, or are not needed. */
   async mergeItem(mailbox: string, row: ItemRow): Promise<void> {
-    const { before, after } = await this.#rows.merge(itemKey(mailbox, row.name), row, mergedItem);
+    const { before, after } = await this.#rows.merge(itemKey(mailbox, row.name), row, mergeItemRows);
     const isGone = after.goneAtMs !== undefined;
     for (const one of [before, row])
       if (one && (isGone || after.version !== one.version)) this.#files.remove(mailbox, one);
@@ -259,7 +259,7 @@ export class MailboxStore {
     };
   }
 
-  #inTurn(key: string, run: () => Promise<void>): Promise<void> {
+  #serialise(key: string, run: () => Promise<void>): Promise<void> {
     const done = (this.#busy.get(key) ?? Promise.resolve()).then(run);
     const settled = done.catch(() => {});
     this.#busy.set(key, settled);

@@ -16,7 +16,7 @@ const HOLDER_SUFFIX = '.holder';
 /** Its other gateways have taken over all that it had accepted long before. */
 const SILENT_MS = 600_000;
 
-export interface PostBox {
+export interface Outbox {
   /** Oldest first: names begin with their time. */
   list(): { readonly name: string; readonly sizeBytes: number }[];
   /** Null: there is none of this name, or another gateway has fetched it. */
@@ -32,10 +32,10 @@ export interface PostBox {
   /** This gateway is there. */
   heard(gateway: string): void;
   /** Calls back at the next `put`, until the given function is called. */
-  onPut(tell: () => void): () => void;
+  onPut(notify: () => void): () => void;
 }
 
-export function openPostBox(folder: string, nowMs: () => number = () => performance.now()): PostBox {
+export function openOutbox(folder: string, nowMs: () => number = () => performance.now()): Outbox {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   /** Of the same mail there are several after a double click. */
   const waiting = new Set<{ readonly name: string; readonly end: () => void }>();
@@ -46,7 +46,7 @@ export function openPostBox(folder: string, nowMs: () => number = () => performa
   const at = (name: string): string => join(folder, `${name}${SUFFIX}`);
   const holderOf = (name: string): string => join(folder, `${name}${HOLDER_SUFFIX}`);
   const isThere = (name: string): boolean => statSync(at(name), { throwIfNoEntry: false }) !== undefined;
-  const tellWaiting = (name: string): void => {
+  const notifyWaiting = (name: string): void => {
     for (const one of [...waiting]) if (one.name === name) one.end();
   };
 
@@ -71,19 +71,19 @@ export function openPostBox(folder: string, nowMs: () => number = () => performa
       if (!NAME.test(name)) throw new Error('not a name of a post');
       renameSync(path, at(name));
       syncFolder(folder);
-      for (const tell of listeners) tell();
+      for (const notify of listeners) notify();
     },
     kept(name) {
       if (!NAME.test(name) || !isThere(name)) return;
       keptOnes.add(name);
-      tellWaiting(name);
+      notifyWaiting(name);
     },
     taken(name) {
       if (!NAME.test(name)) return;
       rmSync(at(name), { force: true });
       rmSync(holderOf(name), { force: true });
       keptOnes.delete(name);
-      tellWaiting(name);
+      notifyWaiting(name);
     },
     whenTaken: (name, withinMs) =>
       new Promise((resolve) => {
@@ -98,9 +98,9 @@ export function openPostBox(folder: string, nowMs: () => number = () => performa
         if (keptOnes.has(name) || !isThere(name)) end(true);
       }),
     heard: (gateway) => void heardMs.set(gateway, nowMs()),
-    onPut(tell) {
-      listeners.add(tell);
-      return () => listeners.delete(tell);
+    onPut(notify) {
+      listeners.add(notify);
+      return () => listeners.delete(notify);
     },
   };
 }

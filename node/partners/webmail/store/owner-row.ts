@@ -48,7 +48,7 @@ export const secondFactorOf = (owner: OwnerRow | undefined, publicKey: string): 
   owner?.second?.publicKey === publicKey ? owner.second.sealed : null;
 
 /** `removed`: `secondRemoved` of the mailbox's record. No clock decides whether a second factor came before or after. */
-export function mergedOwner(
+export function mergeOwnerRows(
   known: OwnerRow = NO_OWNER_ROW,
   other: OwnerRow = NO_OWNER_ROW,
   removed = 0,

@@ -11,7 +11,7 @@ import { ClassicLevel } from 'classic-level';
 
 const NUMBER_DIGITS = 16;
 const PER_MS = 1000; // Changes have room within a millisecond; 16 digits last until the year 2255.
-const AT_ONCE_MAX = 500;
+const BATCH_SIZE_MAX = 500;
 
 export class RowsDamaged extends Error {}
 
@@ -34,7 +34,7 @@ export interface Derived {
   readonly marks: readonly string[];
 }
 
-export interface RowBookPorts {
+export interface RowStoreOptions {
   readonly folder: string;
   readonly derive: (key: string, row: unknown) => Derived;
   readonly onBroken: (error: Error) => void;
@@ -60,11 +60,11 @@ const changeKey = (number: number): string => `change/${String(number).padStart(
 const below = (prefix: string) => ({ gte: prefix, lt: `${prefix}\uffff` });
 const NOTHING: Derived = { tallies: {}, marks: [] };
 
-export class RowBook {
+export class RowStore {
   /** Another one after a loss: what others know of its changes does not count then. */
   readonly id: string;
   readonly #level: Level;
-  readonly #ports: RowBookPorts;
+  readonly #ports: RowStoreOptions;
   #last: number;
   #tallies: Record<string, number>;
   #waiting: Waiting[] = [];
@@ -72,7 +72,7 @@ export class RowBook {
   #isClosed = false;
 
   private constructor(
-    ports: RowBookPorts,
+    ports: RowStoreOptions,
     level: Level,
     id: string,
     last: number,
@@ -85,7 +85,7 @@ export class RowBook {
     this.#tallies = tallies;
   }
 
-  static async open(ports: RowBookPorts): Promise<RowBook> {
+  static async open(ports: RowStoreOptions): Promise<RowStore> {
     const level: Level = new ClassicLevel(ports.folder, { valueEncoding: 'json' });
     try {
       await level.open();
@@ -95,7 +95,7 @@ export class RowBook {
       if (changes !== (tallies.rows ?? 0))
         throw new Error(`${tallies.rows} rows were written, ${changes} are there`);
       await level.put('id', id, { sync: true });
-      return new RowBook(ports, level, id, last, tallies);
+      return new RowStore(ports, level, id, last, tallies);
     } catch (error) {
       await level.close().catch(() => {});
       const { cause, message, code } = error as Error & { code?: string };
@@ -175,7 +175,7 @@ export class RowBook {
 
   async #writeAll(): Promise<void> {
     while (this.#waiting.length > 0) {
-      const turn = this.#waiting.splice(0, AT_ONCE_MAX);
+      const turn = this.#waiting.splice(0, BATCH_SIZE_MAX);
       try {
         await this.#writeTurn(turn);
       } catch (error) {

@@ -9,7 +9,7 @@ import type { MailboxStore } from './mailbox-store.ts';
 
 const EXPIRE_EVERY_MS = 60_000;
 const POLL_MS = 86_400_000;
-const AT_ONCE = 500;
+const BATCH_SIZE = 500;
 const YOUNG_MS = 3_600_000; // Its row may still be on the way.
 
 export interface SweepPorts {
@@ -34,7 +34,7 @@ export interface Sweep {
 
 export async function removeDue(store: MailboxStore, nowMs: number): Promise<void> {
   for (;;) {
-    const due = await store.due(nowMs, AT_ONCE);
+    const due = await store.due(nowMs, BATCH_SIZE);
     await Promise.all(
       due.map(({ mailbox, row }) =>
         row.goneAtMs === undefined
@@ -42,7 +42,7 @@ export async function removeDue(store: MailboxStore, nowMs: number): Promise<voi
           : store.forgetItem(mailbox, row),
       ),
     );
-    if (due.length < AT_ONCE) return;
+    if (due.length < BATCH_SIZE) return;
   }
 }
 
@@ -70,7 +70,7 @@ export async function compareFiles(store: MailboxStore, nowMs: number, keepMs: n
 
 export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
   let lost: LostItem[] = [];
-  let lookedMs = Number.NEGATIVE_INFINITY;
+  let comparedAtMs = Number.NEGATIVE_INFINITY;
   let timer: NodeJS.Timeout | undefined;
   let stopped = false;
   let running: Promise<void> = Promise.resolve();
@@ -79,8 +79,8 @@ export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
     const now = nowMs();
     if (now === null) return;
     await removeDue(store, now);
-    if (performance.now() - lookedMs < POLL_MS) return;
-    lookedMs = performance.now();
+    if (performance.now() - comparedAtMs < POLL_MS) return;
+    comparedAtMs = performance.now();
     lost = await compareFiles(store, now, keepMs());
     if (lost.length > 0) log.error({ mails: lost.length }, 'files of mails are gone from the disk');
   }

@@ -9,7 +9,12 @@ import { LRUCache } from 'lru-cache';
 import { z } from 'zod';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import { comparable, octetsFor, type PasswordForm, passwordOf } from '#domain/partners/pdf/password-form.ts';
+import {
+  comparable,
+  generatePassword,
+  type PasswordForm,
+  randomBytesNeeded,
+} from '#domain/partners/pdf/password-form.ts';
 import { PDF_PASSWORD_EVENT } from '#domain/partners/pdf/pdf-pair.ts';
 import { secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
@@ -53,7 +58,7 @@ export class PdfPasswords {
 
   /** A new one of at least so many random bits, sealed; nobody has seen it. */
   make(form: PasswordForm, bits: number, subject: string, place: SecretPlace): Promise<SealedSecret> {
-    return this.seal(passwordOf(form, randomBytes(octetsFor(form, bits))), subject, place);
+    return this.seal(generatePassword(form, randomBytes(randomBytesNeeded(form, bits))), subject, place);
   }
 
   async seal(password: string, subject: string, place: SecretPlace): Promise<SealedSecret> {

@@ -7,7 +7,11 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import { octetsFor, type PasswordForm, passwordOf } from '#domain/partners/pdf/password-form.ts';
+import {
+  generatePassword,
+  type PasswordForm,
+  randomBytesNeeded,
+} from '#domain/partners/pdf/password-form.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import { PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
 import { type RecordedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
@@ -93,7 +97,7 @@ export class WebmailKeys {
     bits: number,
     privateKey: Buffer,
   ): Promise<ResetWebmailPassword> {
-    const password = passwordOf(form, randomBytes(octetsFor(form, bits)));
+    const password = generatePassword(form, randomBytes(randomBytesNeeded(form, bits)));
     const lock: PasswordLock = await this.#inTurn(() => lockWithPassword(password, privateKey, true));
     privateKey.fill(0);
     return {

@@ -5,7 +5,7 @@ import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
-import { linkedFilesWord } from '#domain/partners/webmail/notices.ts';
+import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
 import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import { readByPython } from '../../../support/mail-reader.ts';
 
@@ -98,18 +98,18 @@ describe('the word in their place', () => {
   const facts = { link: LINK, untilMs: Date.UTC(2027, 2, 20), address: 'mia@client.example', sender: null };
   it('names ten of many, in four languages', () => {
     const files = Array.from({ length: 12 }, (_, i) => ({ name: `${i}.pdf`, sizeBytes: 2_000_000 }));
-    const text = linkedFilesWord('en', { ...facts, files });
+    const text = linkedFilesText('en', { ...facts, files });
     assert.ok(text.includes('9.pdf') && !text.includes('10.pdf') && text.includes('and 2 more files'), text);
     for (const language of ['de', 'nl', 'fr'] as const)
       assert.ok(
-        linkedFilesWord(language, { ...facts, files })
+        linkedFilesText(language, { ...facts, files })
           .split('\n')
           .includes(LINK),
       );
   });
   it('says who tells the password, until the partner has chosen one', () => {
     const files = [{ name: '', sizeBytes: 1 }];
-    const first = linkedFilesWord('en', { ...facts, files, sender: 'alice@example.org' });
+    const first = linkedFilesText('en', { ...facts, files, sender: 'alice@example.org' });
     assert.match(
       first,
       /a file without a name.*\nYour user name is mia@client\.example\. alice@example\.org tells/,

@@ -1,29 +1,14 @@
 /** PDF mail of the management: from the read models; changes by their deciders; a password only by way of `keys`. */
-import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';
+import { AdminRefusal, type Actor, type Page, type PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
-import {
-  isAnySender,
-  type PdfPair,
-  type PdfPasswordOrigin,
-  passwordInForce,
-  pdfPairDecider,
-  pdfPairStream,
-} from '#domain/partners/pdf/pdf-pair.ts';
-import { PDF_POLICY_STREAM, type PdfPolicy, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
-import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
-import { DEFAULT_TEMPLATE, templateDecider, templateStream } from '#domain/partners/pdf/template-record.ts';
+import { DEFAULT_TEMPLATE, templateDecider, templateStream, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
+import { PDF_POLICY_STREAM, pdfPolicyDecider, type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  matches,
-  paginate,
-  perform,
-  type ServiceDeps,
-  toRefusal,
-} from '#node/admin/server/api/service-deps.ts';
-import type { PreviewRequest, TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
+import { currentPassword, isAnySender, pdfPairDecider, pdfPairStream, type PdfPair, type PdfPasswordOrigin } from '#domain/partners/pdf/pdf-pair.ts';
+import { matches, paginate, perform, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
+import { type PreviewRequest, type TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 
 /** `none`: voided, the next PDF makes a new one. `invited`: a mail waits for the partner's choice. */
 export type PdfPasswordState = 'in-force' | 'expired' | 'none' | 'invited';
@@ -206,7 +191,7 @@ function rowOf(deps: ServiceDeps & { readonly nowMs: () => number }, pair: PdfPa
   return {
     sender,
     recipient,
-    state: passwordInForce(pair, nowMs) ? 'in-force' : waiting,
+    state: currentPassword(pair, nowMs) ? 'in-force' : waiting,
     origin: last?.origin ?? null,
     sinceMs: last?.since ?? null,
     expiresAtMs: last?.expiresAt ?? null,

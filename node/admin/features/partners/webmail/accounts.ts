@@ -1,31 +1,13 @@
 /** Accounts of partners in webmail: from the read model; what an operator does to one is an event with a reason. */
 
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { accountHistory, closeAccount, listAccounts, removeTwoFactor, reopenAccount, resetAccount, type WebmailAccountEventRow, type WebmailAccountRow, type WebmailAccountState } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  matches,
-  metaOf,
-  paginate,
-  refusal,
-  type ServiceDeps,
-  toRefusal,
-} from '#node/admin/server/api/service-deps.ts';
-import {
-  accountHistory,
-  closeAccount,
-  listAccounts,
-  removeSecondStep,
-  reopenAccount,
-  resetAccount,
-  type WebmailAccountEventRow,
-  type WebmailAccountRow,
-  type WebmailAccountState,
-} from '#node/partners/webmail-accounts/manage-accounts.ts';
-import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
+import { awaitReadModels, matches, metaOf, paginate, refusal, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { messageStatistics } from './message-statistics.ts';
-import type { WebmailStatistics } from './webmail-types.ts';
+import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
+import { type Actor, type Page, type PageRequest } from '#node/admin/server/api/admin-request.ts';
+import { type ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { type WebmailStatistics } from './webmail-types.ts';
 
 export interface WebmailDeps extends ServiceDeps {
   readonly traces: ClusterTraces;
@@ -67,7 +49,7 @@ export function accountMethods(deps: WebmailDeps) {
     reopen: ({ address }: { address: string }, by: Actor) => shown(reopenAccount, address, by),
     close: ({ address }: { address: string }, by: Actor) => changed(closeAccount, address, by),
     /** What the partner has set up behind the password; the password stays. */
-    removeSecondStep: ({ address }: { address: string }, by: Actor) => changed(removeSecondStep, address, by),
+    removeSecondStep: ({ address }: { address: string }, by: Actor) => changed(removeTwoFactor, address, by),
     async statistics(): Promise<WebmailStatistics> {
       const byState = { invited: 0, told: 0, chosen: 0, closed: 0 };
       for (const { state } of listAccounts(webmail.accounts())) byState[state] += 1;

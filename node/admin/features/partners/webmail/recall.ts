@@ -1,13 +1,13 @@
 /** Takes back an unread letter for an operator, who names the mail and the recipient as its trace does. */
 
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { type RecallAnswer, recallLetter } from '#node/partners/webmail-accounts/recall-message.ts';
+import { metaOf, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { recallMessage, type RecallResult } from '#node/partners/webmail-accounts/recall-message.ts';
+import { type ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 
-const REFUSALS: Readonly<Record<Exclude<RecallAnswer, 'asked'>, string>> = {
+const REFUSALS: Readonly<Record<Exclude<RecallResult, 'asked'>, string>> = {
   none: 'This mail lies in no mailbox of webmail.',
   unread: 'It has been taken back already.',
   read: 'It has been read already.',
@@ -29,7 +29,7 @@ export function recallMethods(deps: ServiceDeps & { readonly traces: Pick<Cluste
         .find(({ protection }) => protection === 'webmail');
       if (!mail?.sender || !copy) throw new AdminRefusal('unknown', REFUSALS.none);
       const letter = { queueId: copy.queueId, recipient: copy.deliverTo, sender: mail.sender } as const;
-      const answer = await recallLetter(
+      const answer = await recallMessage(
         { ...deps, node: settings.node },
         { ...letter, by: 'operator' },
         metaOf(by),

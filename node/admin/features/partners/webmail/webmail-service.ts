@@ -1,20 +1,15 @@
 /** Webmail for the management: from the read model; changes by the deciders. */
 
-import type { WebmailPolicy } from '#domain/partners/webmail/webmail-policy.ts';
-import { WEBMAIL_POLICY_STREAM, webmailPolicyDecider } from '#domain/partners/webmail/webmail-policy.ts';
-import {
-  type WebmailServerCommand,
-  webmailServerDecider,
-  webmailServerStream,
-} from '#domain/partners/webmail/webmail-server.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
-import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
+import { WEBMAIL_POLICY_STREAM, type WebmailPolicy, webmailPolicyDecider } from '#domain/partners/webmail/webmail-policy.ts';
 import { accountMethods, type WebmailDeps } from './accounts.ts';
+import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { perform, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import { recallMethods } from './recall.ts';
-import type { WebmailServerRow } from './webmail-types.ts';
+import { type WebmailServerCommand, webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
+import { type WebmailServerRow } from './webmail-types.ts';
 
 export type WebmailService = ReturnType<typeof webmailService>;
 
@@ -40,7 +35,7 @@ export function webmailService(deps: WebmailDeps) {
     },
     /** `token`: as the server has shown it. */
     async addServer({ name, token: text }: { name: string; token: string }, by: Actor) {
-      const token = readToken(text);
+      const token = parsePairingToken(text);
       if (!token)
         throw new AdminRefusal('malformed', 'This is not the whole token that the webmail server has shown.');
       const { host, port, fingerprint, secret } = token;

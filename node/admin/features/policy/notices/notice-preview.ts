@@ -8,7 +8,7 @@ import { statusReport } from '#domain/mail/status.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
 import { ALL_DOMAINS, type NoticeText } from '#domain/partners/notices/notice-template.ts';
-import { inWords } from '#domain/partners/pdf/date-format.ts';
+import { formatDateTime } from '#domain/partners/pdf/date-format.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { NoticePreviewRequest } from './notices-types.ts';
@@ -36,7 +36,7 @@ export function noticePreview(
         { address: PARTNER, outcome: { kind: 'smime', isSigned: true } as const },
         { address: `carol@${inside}`, outcome: { kind: 'inside' } as const },
       ];
-      const writtenAt = inWords(nowMs, language);
+      const writtenAt = formatDateTime(nowMs, language);
       return senderNotice({ language, subject: about, writtenAt, recipients, stated: null, own });
     }
     case 'alert': {

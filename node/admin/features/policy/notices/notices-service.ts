@@ -1,20 +1,10 @@
 /** Texts of notices for the management: from the read models; changes by their decider. */
+import { ALL_DOMAINS, NOTICE_PLACEHOLDERS, noticeProblems, noticeTemplateDecider, noticeTemplateStream, type NoticeKind, type NoticeProblem, type NoticeTemplate, type NoticeText } from '#domain/partners/notices/notice-template.ts';
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
-import {
-  ALL_DOMAINS,
-  NOTICE_WORDS,
-  type NoticeKind,
-  type NoticeProblem,
-  type NoticeTemplate,
-  type NoticeText,
-  noticeProblems,
-  noticeTemplateDecider,
-  noticeTemplateStream,
-} from '#domain/partners/notices/notice-template.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { noticePreview } from './notice-preview.ts';
-import type { NoticePreviewRequest } from './notices-types.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { type NoticePreviewRequest } from './notices-types.ts';
 
 export type NoticesService = ReturnType<typeof noticesService>;
 
@@ -27,7 +17,7 @@ export function noticesService(deps: ServiceDeps & { readonly nowMs: () => numbe
       readonly words: Readonly<Record<NoticeKind, readonly string[]>>;
     }> {
       const templates = [...notices.templates()].map(([domain, template]) => ({ domain, template }));
-      return { templates, words: NOTICE_WORDS };
+      return { templates, words: NOTICE_PLACEHOLDERS };
     },
     /** As people would read it, saved or not; `problems`: why it would not be saved. */
     async preview(

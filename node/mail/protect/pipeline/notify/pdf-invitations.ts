@@ -5,7 +5,7 @@ import { answerableFor } from '#domain/mail/answerable.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import type { OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { dayInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatDay } from '#domain/partners/pdf/date-format.ts';
 import { type LinePorts, noticeId } from '../contracts/ports.ts';
 import type { PdfPassed } from '../contracts/rewritten-mail.ts';
 
@@ -61,7 +61,7 @@ export function invitationMail(facts: {
 }): Uint8Array[] {
   const { sender, link } = facts;
   const t = noticeTexts(facts.language);
-  const until = dayInWords(facts.untilMs, facts.language);
+  const until = formatDay(facts.untilMs, facts.language);
   return buildNotice({
     from: facts.sender,
     to: facts.recipient,

@@ -13,7 +13,7 @@ import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
 import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
 import type { OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
 import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
-import { dayInWords, ownTimeInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatDay, formatSenderTime } from '#domain/partners/pdf/date-format.ts';
 import {
   type NoticePassword,
   type RecipientOutcome,
@@ -79,13 +79,13 @@ function noticeTo(
     subject: mail.plans.some(({ asks }) => asks?.hidesSubject)
       ? ''
       : withoutCommands(mail.facts.subject, commandWords),
-    writtenAt: ownTimeInWords(date, language) ?? dayInWords(mail.header.session.receivedAtMs, language),
+    writtenAt: formatSenderTime(date, language) ?? formatDay(mail.header.session.receivedAtMs, language),
     recipients: mail.plans.map(({ recipient }) => ({
       address: recipient,
       outcome: outcomeOf(recipient, fateOf(recipient), mail, passed),
     })),
     own: mail.senderNotices?.[language].acknowledge,
-    canTakeBack: takeBack !== null,
+    canRecall: takeBack !== null,
     stated: answers.find(({ stated }) => stated !== null)?.stated ?? null,
   });
   const pieces = buildNotice({

@@ -10,7 +10,7 @@ import type { FailureName } from '#domain/kernel/outcome.ts';
 import { mayBeAnswered } from '#domain/mail/notice.ts';
 import type { OpenedMail, OutgoingMail } from '#domain/mail/stages.ts';
 import { isHtml, shownTexts, textOfPart } from '#domain/mail/text-parts.ts';
-import { asksToTakeBack } from '#domain/partners/pdf/recall-request.ts';
+import { isRecallRequest } from '#domain/partners/pdf/recall-request.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import type { LinePorts } from '../contracts/ports.ts';
@@ -87,7 +87,7 @@ async function isRecalled(
 ): Promise<boolean> {
   const [first] = shownTexts(mail.entity);
   const text = first && textOfPart(mail.octets, first);
-  if (!first || !text || !asksToTakeBack(text, isHtml(first))) return false;
+  if (!first || !text || !isRecallRequest(text, isHtml(first))) return false;
   const expected = Buffer.from(await macOf(keys, spoolId, named, author));
   if (!timingSafeEqual(expected, Buffer.from(mac))) return false;
   const letters = named.split('_').map((letter) => {

@@ -7,7 +7,7 @@ import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
-import { linkedFilesWord } from '#domain/partners/webmail/notices.ts';
+import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
 import { entityOfPieces, withContent } from '../content/content.ts';
@@ -33,7 +33,7 @@ export function linkFiles(mail: StampedMail, group: CopyGroup, ports: LinePorts)
   if (files.length === 0) return null;
   const index = mail.groups.length + group.index;
   const link = `${answer.url.replace(/\/+$/, '')}/letters/${itemOfMail(mail.header.spoolId, index)}`;
-  const text = linkedFilesWord(answer.partnerLanguage, {
+  const text = linkedFilesText(answer.partnerLanguage, {
     files: files.map((file) => ({ name: fileNameOf(file), sizeBytes: fileBytes(file) })),
     link,
     untilMs: mail.header.session.receivedAtMs + answer.keepDays * DAY_MS,

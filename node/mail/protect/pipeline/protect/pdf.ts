@@ -10,7 +10,7 @@ import { answerableFor } from '#domain/mail/answerable.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import { carrierMail } from '#domain/partners/pdf/carrier-mail.ts';
-import { templateInUse } from '#domain/partners/pdf/effective-template.ts';
+import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
@@ -75,7 +75,7 @@ export function pdfProtector(
     const language = answer.partnerLanguage;
     const made = await makeAtAll(ports.makePdf, {
       ...unpackedForPdf(version),
-      template: templateInUse(answer.template, language, sender.slice(sender.lastIndexOf('@') + 1)),
+      template: effectiveTemplate(answer.template, language, sender.slice(sender.lastIndexOf('@') + 1)),
       language,
       password,
       algorithm: pdfPolicy.encryption,

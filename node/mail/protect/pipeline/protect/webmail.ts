@@ -14,10 +14,10 @@ import { answerableFor } from '#domain/mail/answerable.ts';
 import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
 import type { OutgoingNotice, Version } from '#domain/mail/stages.ts';
 import { mailContent } from '#domain/partners/pdf/mail-content.ts';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
-import { announcement } from '#domain/partners/webmail/notices.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
+import { newMessageNotice } from '#domain/partners/webmail/notices.ts';
 import { type Delivery, itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
-import { type AboutLetter, sealAbout } from '#node/partners/webmail/protocol/message-metadata.ts';
+import { type MessageMetadata, sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { type LinePorts, noticeId } from '../contracts/ports.ts';
@@ -46,7 +46,7 @@ export function webmailProtector(mail: StampedMail, ports: LinePorts): Protector
     const { receivedAtMs: atMs } = session;
     const header = letterHeader(version, writer, atMs);
     const name = itemOfMail(spoolId, index);
-    const about = sealAbout(aboutLetter(mail, header, name, reader), readFileSync(spoolPublicKey));
+    const about = sealMetadata(aboutLetter(mail, header, name, reader), readFileSync(spoolPublicKey));
     const item = {
       ...{ name, about, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
       ...(announceAtMs !== null && !isToldByMail && { announceAtMs }),
@@ -65,12 +65,12 @@ export function webmailProtector(mail: StampedMail, ports: LinePorts): Protector
   ): OutgoingNotice {
     const key = `webmail ${addressKey(reader)}`;
     const link = `${url.replace(/\/+$/, '')}/letters/${name}`;
-    const unknown = toldBy === null ? ('separately' as const) : { toldBy };
+    const unknown = toldBy === null ? ('separately' as const) : { sharedBy: toldBy };
     const facts = { sender: writer, link, address: reader, password: isChosen ? ('own' as const) : unknown };
     const pieces = buildNotice({
       from: writer,
       to: reader,
-      ...announcement(partnerLanguage, facts),
+      ...newMessageNotice(partnerLanguage, facts),
       nowMs: Date.now(),
       messageId: noticeId(mail, key, reader, ports),
       kind: 'auto-generated',
@@ -82,7 +82,7 @@ export function webmailProtector(mail: StampedMail, ports: LinePorts): Protector
 /** For the mailbox of `record`; `scratch`: where it lies meanwhile. */
 export function sealedLetter(
   version: Version,
-  header: LetterHeader,
+  header: MessageHeader,
   { record, item }: Pick<Delivery, 'record' | 'item'>,
   scratch: string,
 ) {
@@ -110,7 +110,7 @@ function namingFields({ entity: { header } }: Version): Buffer {
   return Buffer.concat([...fields.map(({ raw }) => raw), Buffer.from('\r\n')]);
 }
 
-export function letterHeader({ entity, octets }: Version, writer: string, atMs: number): LetterHeader {
+export function letterHeader({ entity, octets }: Version, writer: string, atMs: number): MessageHeader {
   const { heading, attachments } = mailContent(entity);
   const { from, to, cc, subject } = heading;
   const messageId = firstValue(entity.header, 'message-id') ?? '';
@@ -123,16 +123,16 @@ export function letterHeader({ entity, octets }: Version, writer: string, atMs: 
 /** What the gateways will want to know of a letter when its webmail server has something to say: who wrote it, and whether he wants to know. */
 function aboutLetter(
   mail: StampedMail,
-  { writer, subject, messageId, atMs }: LetterHeader,
+  { writer, subject, messageId, atMs }: MessageHeader,
   item: string,
   reader: string,
-): AboutLetter {
+): MessageMetadata {
   const isHidden = mail.plans.some(({ asks }) => asks?.hidesSubject);
   const receipt = receiptFor(mail, writer, reader);
   return { v: 1, item, sender: writer, subject: isHidden ? '' : subject, messageId, atMs, receipt };
 }
 
-function receiptFor(mail: StampedMail, writer: string, reader: string): AboutLetter['receipt'] {
+function receiptFor(mail: StampedMail, writer: string, reader: string): MessageMetadata['receipt'] {
   const { header } = mail.entity;
   const recipient = withAddress(mail.header.envelope.recipients, reader);
   // RFC 3834 §2: programs and lists are told nothing. RFC 3461 §4.1: NEVER.

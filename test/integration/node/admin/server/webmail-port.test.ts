@@ -7,13 +7,13 @@ import { after, before, describe, it } from 'node:test';
 import type { WebmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { awaitReadModels, metaOf } from '#node/admin/server/api/service-deps.ts';
-import { writeToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const mia = 'mia@client.example';
 const ALL = { search: '', state: null, page: 0, pageRows: 25 };
-const TOKEN = writeToken({
+const TOKEN = formatPairingToken({
   ...{ host: 'mail.example.org', port: 8446 },
   ...{ fingerprint: 'ab'.repeat(32), secret: 'A'.repeat(43) },
 });

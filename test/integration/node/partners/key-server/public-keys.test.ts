@@ -80,7 +80,7 @@ describe('published keys', () => {
   });
 
   it('stand on a page that looks like the company whose host name it has', async () => {
-    const lookAt = (host: string) => people.keys.look({ host, language: 'de' });
+    const lookAt = (host: string) => people.keys.branding({ host, language: 'de' });
     assert.equal((await lookAt('Keys.Example.org'))?.organisation, 'example.org');
     for (const host of ['127.0.0.1', 'example.net', 'org', '']) assert.equal(await lookAt(host), null, host);
   });

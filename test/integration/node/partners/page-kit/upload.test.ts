@@ -12,7 +12,7 @@ import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
 import { joinOctets, windowOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import type { PortalDesk, Submission } from '#node/partners/portal/backend/port.ts';
+import type { PortalBackend, Submission } from '#node/partners/portal/backend/port.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import {
@@ -27,10 +27,10 @@ const FILES_MAX = 12;
 const BYTES_MAX = 3_000_000;
 
 let submissions: Submission[] = [];
-const desk: PortalDesk = {
+const desk: PortalBackend = {
   open: async () => ({
     kind: 'reply',
-    look,
+    branding: look,
     language: 'en',
     sender: '',
     charactersMin: 12,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
-import { passwordInForce, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { logIn } from '#node/partners/pdf-passwords/pair-login.ts';
 import {
@@ -123,7 +123,7 @@ describe('a password that a person gives', () => {
     }
     const state = await readPair(gateway.ports.ledger, pair);
     assert.equal(state.version, 2);
-    assert.equal(await clear(pair, passwordInForce(state, AT)?.version ?? 0), given.password);
+    assert.equal(await clear(pair, currentPassword(state, AT)?.version ?? 0), given.password);
   });
   it('is refused when it breaks the rules', async () => {
     const weak = { ...given, password: 'short' };

@@ -9,10 +9,10 @@ import { after, before, beforeEach, describe, it } from 'node:test';
 import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type {
-  Opening,
-  PortalDesk,
+  LinkState,
+  PortalBackend,
   SessionView,
-  SignedIn,
+  SignInResult,
   Submission,
 } from '#node/partners/portal/backend/port.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
@@ -25,20 +25,20 @@ import {
   valid,
 } from '../../../../support/node/partners/portal/demo-portal.ts';
 
-const opening: Opening = {
+const opening: LinkState = {
   kind: 'reply',
-  look,
+  branding: look,
   language: 'de',
   sender: 'doctor@clinic.example',
   charactersMin: 12,
   chosenAtMs: null,
 };
-let opened: Opening = opening;
-let signedIn: SignedIn = { kind: 'wrong' };
+let opened: LinkState = opening;
+let signedIn: SignInResult = { kind: 'wrong' };
 let view: SessionView = valid;
 let submissions: Submission[] = [];
 
-const desk: PortalDesk = {
+const desk: PortalBackend = {
   open: async () => opened,
   signIn: async () => signedIn,
   confirm: async () => signedIn,
@@ -233,7 +233,7 @@ describe('the portal', () => {
   });
 
   it('lets a partner who was invited choose a password', async () => {
-    opened = { ...opening, kind: 'invitation' } as Opening;
+    opened = { ...opening, kind: 'invitation' } as LinkState;
     assert.match(await (await get('register/link')).text(), /doctor@clinic\.example/);
     const send = (password: string, again: string): Promise<Response> =>
       post('register/link', new URLSearchParams({ password, again }));
@@ -257,7 +257,7 @@ describe('the portal', () => {
   });
 
   it('tells an expired link from an unknown one, and a desk that is away from both', async () => {
-    opened = { kind: 'expired', look, language: 'en' };
+    opened = { kind: 'expired', branding: look, language: 'en' };
     assert.equal((await get('answer/link')).status, 410);
     opened = { kind: 'unknown' };
     assert.equal((await get('answer/link')).status, 404);

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import type { SessionParts } from '#node/partners/webmail/session-state.ts';
-import { sessionsOf } from '#node/partners/webmail/sessions.ts';
+import type { SessionDeps } from '#node/partners/webmail/session-state.ts';
+import { startSessions } from '#node/partners/webmail/sessions.ts';
 import { failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -67,10 +67,10 @@ describe('failed sign-ins', () => {
   it('are none where no password was looked at, since too many people were signing in', async () => {
     const failed = failedSignIns(path());
     const settings = { ...settingsSchema.parse({}), data: folder }; // Without a place for a session.
-    const sessions = sessionsOf({
+    const sessions = startSessions({
       ...{ context: { settings, layout: layoutOf(folder), log: processLog('test') }, failed },
       shared: () => ({}),
-    } as unknown as SessionParts);
+    } as unknown as SessionDeps);
     const account = { mailbox: 'mia', network: 'net' };
     for (let i = 0; i < 9; i++) assert.deepEqual(await sessions.begin(account), { kind: 'busy' });
     sessions.stop();

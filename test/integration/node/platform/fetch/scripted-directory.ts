@@ -4,7 +4,7 @@ import { type Der, integer, octetString, sequence } from '#node/formats/crypto/a
 import {
   type Entry,
   entryMessage,
-  PAGES,
+  PAGED_RESULTS,
   RESULT,
   readMessage,
   resultMessage,
@@ -71,6 +71,6 @@ export async function scriptedDirectory(
 
 const pages = (cookie: string): Der =>
   sequence(
-    octetString(Buffer.from(PAGES)),
+    octetString(Buffer.from(PAGED_RESULTS)),
     octetString(sequence(integer(0), octetString(Buffer.from(cookie)))),
   );

@@ -1,6 +1,6 @@
 /** Texts of notices for the management's own tests: kept in memory. */
 import {
-  NOTICE_WORDS,
+  NOTICE_PLACEHOLDERS,
   type NoticeTemplate,
   noticeProblems,
 } from '#domain/partners/notices/notice-template.ts';
@@ -13,7 +13,7 @@ export function demoNotices(nowMs: number, done: (name: string, by: Actor) => vo
   return {
     templates: async () => ({
       templates: [...templates].map(([domain, template]) => ({ domain, template })),
-      words: NOTICE_WORDS,
+      words: NOTICE_PLACEHOLDERS,
     }),
     preview: async (request) => ({
       ...noticePreview(request, nowMs),

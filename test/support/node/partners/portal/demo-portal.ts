@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import type { PortalDesk, SessionView } from '#node/partners/portal/backend/port.ts';
+import type { PortalBackend, SessionView } from '#node/partners/portal/backend/port.ts';
 import { startPortalServer } from '#node/partners/portal/server.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
@@ -25,7 +25,7 @@ export const valid: Extract<SessionView, { kind: 'valid' }> = {
   messageId: '<1@clinic.example>',
   sentAtMs: 1_770_000_000_000,
   language: 'de',
-  look,
+  branding: look,
   charactersMin: 12,
 };
 
@@ -38,7 +38,7 @@ export interface DemoPortal {
 }
 
 export async function demoPortal(
-  desk: PortalDesk,
+  desk: PortalBackend,
   limits = { filesMax: 2, attachmentsBytesMax: 100_000 },
 ): Promise<DemoPortal> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-portal-'));
@@ -56,7 +56,7 @@ export async function demoPortal(
   const server = await startPortalServer({
     settings: settings.portal!,
     hostname: 'gateway.example',
-    desk,
+    backend: desk,
     spool,
     log: pino({ level: 'silent' }),
   });

@@ -9,11 +9,11 @@ import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { startLinkServer } from '#node/partners/webmail/link/link-server.ts';
 import { newToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
 import { gatewayTime } from '#node/partners/webmail/protocol/gateway-time.ts';
-import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import { type FailedSignIns, failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import { openPostBox, type PostBox } from '#node/partners/webmail/store/outbox.ts';
+import { type Outbox, openOutbox } from '#node/partners/webmail/store/outbox.ts';
 import type { LostItem } from '#node/partners/webmail/store/sweep.ts';
 import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
@@ -34,7 +34,7 @@ export const settingsNamed = (nameKey = 'n'): SharedSettings => ({
 export interface TestServer {
   readonly folder: string;
   readonly store: MailboxStore;
-  readonly posts: PostBox;
+  readonly posts: Outbox;
   readonly failed: FailedSignIns;
   readonly port: number;
   readonly settings: () => SharedSettings | null;
@@ -57,7 +57,7 @@ export async function testServer(
   const port = known.port ?? (await freePort());
   const identity = known.identity ?? (await makeTlsIdentity('dmz', Date.now()));
   const store = await MailboxStore.open(folder, freeBytesMin);
-  const posts = openPostBox(join(folder, 'posts'));
+  const posts = openOutbox(join(folder, 'posts'));
   const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
   const lost: LostItem[] = [];
   let settings: SharedSettings | null = null;
@@ -67,7 +67,7 @@ export async function testServer(
     pairing: openPairing(folder, Date.now),
     sweep: { lost: () => lost.filter(({ mailbox, row }) => !store.files.isThere(mailbox, row)) },
     time: gatewayTime(),
-    takeBack: async () => {},
+    recall: async () => {},
     onSettings: (told) => {
       settings = told;
     },
@@ -85,7 +85,7 @@ export async function testServer(
     settings: () => settings,
     async wayAs(name, gateway) {
       const place = { host: address, port, fingerprint: identity.fingerprint };
-      const token = readToken(newToken(folder, place, { nowMs: Date.now() }));
+      const token = parsePairingToken(newToken(folder, place, { nowMs: Date.now() }));
       if (!token) throw new Error('no token');
       const { certificate, key } = gateway ?? (await makeTlsIdentity(name, Date.now()));
       return { name, ...token, identity: { certificate, key } };

@@ -6,16 +6,16 @@ import { join } from 'node:path';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { mailContent } from '#domain/partners/pdf/mail-content.ts';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
-import { writtenTaker } from '#node/partners/webmail/compose/submissions.ts';
-import { startDoor } from '#node/partners/webmail/front-end/server.ts';
+import { submissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
+import { startFrontEnd } from '#node/partners/webmail/front-end/server.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
-import { sessionsOf } from '#node/partners/webmail/sessions.ts';
+import { startSessions } from '#node/partners/webmail/sessions.ts';
 import { failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import { openPostBox } from '#node/partners/webmail/store/outbox.ts';
+import { openOutbox } from '#node/partners/webmail/store/outbox.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
@@ -100,22 +100,22 @@ export async function mailboxStage(): Promise<MailboxStage> {
     return { mailbox, publicKey };
   };
   const { mailbox, publicKey } = await openAccount(ADDRESS);
-  const posts = openPostBox(join(layout.webmail, 'posts'));
-  const sessions = sessionsOf({
+  const posts = openOutbox(join(layout.webmail, 'posts'));
+  const sessions = startSessions({
     context: { settings, layout, log },
     store,
     failed: failedSignIns(join(folder, 'failed.json')),
     shared: () => shared,
     writeNote: (note) => void notes.push(note),
-    taker: writtenTaker({
+    receiver: submissionReceiver({
       ...{ store, posts, scratch: join(layout.webmail, 'incoming'), freeBytesMin: 0, log },
     }),
-    isGatewayNear: () => true,
+    isGatewayConnected: () => true,
     clockLateMs: () => CLOCK_LATE_MS,
   });
   const calls: Readonly<Record<string, (params: never) => unknown>> = { ...sessions, shared: () => shared };
   const start = { address: '127.0.0.1', port, certificate: null, behindTls: false, trustedProxies: [] };
-  await startDoor(
+  await startFrontEnd(
     start,
     { call: async (method, params) => (await calls[method]?.(params as never)) as never },
     log,
@@ -154,7 +154,7 @@ export async function mailboxStage(): Promise<MailboxStage> {
 }
 
 /** As the mail line writes it. */
-function headerOf(bytes: Uint8Array, atMs: number): LetterHeader {
+function headerOf(bytes: Uint8Array, atMs: number): MessageHeader {
   const parsed = parseMime(octetsOf(bytes));
   const content = parsed.kind === 'failed' ? null : mailContent(parsed.mail);
   const { from = '', to = '', cc = '', subject = '' } = content?.heading ?? {};

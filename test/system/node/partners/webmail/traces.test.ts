@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, it } from 'node:test';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { openWebmailLink } from '#node/mail/send/connections/webmail-connection.ts';
 import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { mailboxOf } from '#node/partners/webmail/front-end/visitor.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
-import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
@@ -58,7 +58,7 @@ async function deliver(way: WebmailWay): Promise<void> {
     `From: ${ODD} <anna@example.org>\r\nSubject: A ${ODD}\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n--x\r\n\r\n` +
       `One ${ODD}.\r\n--x\r\nContent-Disposition: attachment; filename=${ODD}.txt\r\n\r\nIts ${ODD}.\r\n--x--\r\n`,
   );
-  const header: LetterHeader = {
+  const header: MessageHeader = {
     ...{ v: 1, from: `${ODD} <anna@example.org>`, to: MIA, cc: '', subject: `A ${ODD}`, atMs: item.atMs },
     ...{
       sizeBytes: mail.length,
@@ -87,7 +87,8 @@ async function deliver(way: WebmailWay): Promise<void> {
 }
 
 it('a webmail server has nothing readable of a partner who has signed out', async () => {
-  const token = readToken(/SGW1\.\S+/.exec(server.output())?.[0] ?? '') ?? assert.fail(server.output());
+  const token =
+    parsePairingToken(/SGW1\.\S+/.exec(server.output())?.[0] ?? '') ?? assert.fail(server.output());
   const { certificate, key } = await makeTlsIdentity('gateway', Date.now());
   const way: WebmailWay = { name: 'dmz', ...token, identity: { certificate, key } };
   gateway.follow(way);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
-import { ownTimeInWords } from '#domain/partners/pdf/date-format.ts';
+import { formatSenderTime } from '#domain/partners/pdf/date-format.ts';
 
 const zone = process.env.TZ;
 after(() => {
@@ -19,8 +19,8 @@ describe('the date of a mail in words', () => {
         '2028-02-29T23:30:00',
         'Tue, 29 Feb 2028 23:30:00 GMT (UTC)',
       ])
-        assert.equal(ownTimeInWords(field, 'en'), '29 February 2028 at 23:30', `${here}: ${field}`);
-      assert.match(ownTimeInWords('29-Feb-2028', 'en') ?? '', /^29 February 2028/);
+        assert.equal(formatSenderTime(field, 'en'), '29 February 2028 at 23:30', `${here}: ${field}`);
+      assert.match(formatSenderTime('29-Feb-2028', 'en') ?? '', /^29 February 2028/);
     }
   });
 });

@@ -4,16 +4,16 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import {
   comparable,
-  octetsFor,
-  passwordOf,
-  problemOfChosen,
+  generatePassword,
+  randomBytesNeeded,
   spokenDigits,
+  validateChosenPassword,
 } from '#domain/partners/pdf/password-form.ts';
 
 describe('a made password', () => {
   it('of digits has nothing that a telephone loses, and is read out in groups', () => {
-    assert.equal(octetsFor('digits', 80), 50, '25 digits are 83 bits');
-    const password = passwordOf(
+    assert.equal(randomBytesNeeded('digits', 80), 50, '25 digits are 83 bits');
+    const password = generatePassword(
       'digits',
       Uint8Array.from({ length: 50 }, (_, i) => i * 5),
     );
@@ -25,30 +25,30 @@ describe('a made password', () => {
   it('of digits has each of them as often as the others', () => {
     const counts = new Map<string, number>();
     for (let n = 0; n < 65_536; n += 1) {
-      const digit = passwordOf('digits', Uint8Array.of(n >> 8, n & 255));
+      const digit = generatePassword('digits', Uint8Array.of(n >> 8, n & 255));
       counts.set(digit, (counts.get(digit) ?? 0) + 1);
     }
     assert.deepEqual(new Set(counts.values()), new Set([6553, 6554]));
   });
   it('in groups has five bits a character, and none that look alike', () => {
-    assert.equal(octetsFor('groups', 80), 16);
-    const password = passwordOf(
+    assert.equal(randomBytesNeeded('groups', 80), 16);
+    const password = generatePassword(
       'groups',
       Uint8Array.from({ length: 16 }, (_, i) => i * 17),
     );
     assert.match(password, /^(?:[0-9a-hjkmnp-tv-z]{4}-){3}[0-9a-hjkmnp-tv-z]{4}$/);
   });
   it('in words can be said: 16 bits a word (Wilkerson, proquints)', () => {
-    assert.equal(octetsFor('words', 80), 10);
+    assert.equal(randomBytesNeeded('words', 80), 10);
     // The example of the paper: 127.0.0.1 and 63.84.220.193.
-    assert.equal(passwordOf('words', Uint8Array.of(127, 0, 0, 1)), 'lusab-babad');
-    assert.equal(passwordOf('words', Uint8Array.of(63, 84, 220, 193)), 'gutih-tugad');
+    assert.equal(generatePassword('words', Uint8Array.of(127, 0, 0, 1)), 'lusab-babad');
+    assert.equal(generatePassword('words', Uint8Array.of(63, 84, 220, 193)), 'gutih-tugad');
   });
   it('is another one for other random octets, bit by bit that counts', () => {
     const words = fc.uint8Array({ minLength: 10, maxLength: 10 });
     fc.assert(
       fc.property(words, words, (a, b) => {
-        const same = passwordOf('words', a) === passwordOf('words', b);
+        const same = generatePassword('words', a) === generatePassword('words', b);
         return same === (Buffer.compare(a, b) === 0);
       }),
       { seed: 1 },
@@ -56,15 +56,16 @@ describe('a made password', () => {
     const five = fc.array(fc.integer({ min: 0, max: 31 }), { minLength: 16, maxLength: 16 });
     fc.assert(
       fc.property(five, five, (a, b) => {
-        const same = passwordOf('groups', Uint8Array.from(a)) === passwordOf('groups', Uint8Array.from(b));
+        const same =
+          generatePassword('groups', Uint8Array.from(a)) === generatePassword('groups', Uint8Array.from(b));
         return same === (a.join() === b.join());
       }),
       { seed: 1 },
     );
   });
   it('rounds up where the bits do not fill a group', () => {
-    assert.equal(octetsFor('groups', 81), 20);
-    assert.equal(octetsFor('words', 81), 12);
+    assert.equal(randomBytesNeeded('groups', 81), 20);
+    assert.equal(randomBytesNeeded('words', 81), 12);
   });
   it('is compared without case and separators, since it came by telephone', () => {
     assert.equal(comparable('K7QM 2xwd–9HTA', true), comparable('k7qm-2xwd-9hta', true));
@@ -76,7 +77,7 @@ describe('a made password', () => {
 describe('a chosen password', () => {
   const people = ['alice.miller@example.org', 'bo@partner.example'];
   const problem = (password: string, min = 12): string | null =>
-    problemOfChosen(password, { charactersMin: min, encryption: 'aes-256' }, people);
+    validateChosenPassword(password, { charactersMin: min, encryption: 'aes-256' }, people);
   it('is good when it is long and of several characters', () => {
     assert.equal(problem('correct horse battery'), null);
     assert.equal(problem('Über-den-Wölken-7'), null);
@@ -94,7 +95,7 @@ describe('a chosen password', () => {
     assert.equal(problem('correct horse \ud800 battery'), 'odd-character');
     assert.equal(problem(`${'Wölken'.repeat(18)} and an end`), 'too-long');
     const old = { charactersMin: 12, encryption: 'aes-128' } as const;
-    assert.equal(problemOfChosen('correct horse battery and more of it', old, people), 'too-long');
-    assert.equal(problemOfChosen('правильный конь', old, people), 'odd-character');
+    assert.equal(validateChosenPassword('correct horse battery and more of it', old, people), 'too-long');
+    assert.equal(validateChosenPassword('правильный конь', old, people), 'odd-character');
   });
 });

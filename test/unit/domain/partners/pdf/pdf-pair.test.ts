@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
   ANY_SENDER,
+  currentPassword,
   type PdfPairEvent,
   type PdfPasswordFacts,
-  passwordInForce,
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
@@ -66,14 +66,14 @@ describe('the password of a pair', () => {
         [2, 'chosen', 30, null],
       ],
     );
-    assert.equal(passwordInForce(pair, 40)?.version, 2);
+    assert.equal(currentPassword(pair, 40)?.version, 2);
   });
   it('is voided by sender, operator or partner, once', () => {
     const voided: PdfPairEvent = { type: 'PdfPasswordVoided', by: 'sender', at: 20 };
     given(made).when({ type: 'VoidPdfPassword', by: 'sender', at: 20 }).records(voided);
     given(made, voided).when({ type: 'VoidPdfPassword', by: 'operator', at: 21 }).recordsNothing();
     given().when({ type: 'VoidPdfPassword', by: 'operator', at: 21 }).refuses('unknown');
-    assert.equal(passwordInForce(given(made, voided).state(), 22), null);
+    assert.equal(currentPassword(given(made, voided).state(), 22), null);
   });
   it('has the number of its event, whatever else happens to the pair', () => {
     const pair = given(made, { type: 'PdfLanguageSet', language: 'fr', at: 11 }, set(12)).state();

@@ -1,7 +1,7 @@
 /** Which answers to a notice take a letter back: those that say so at their beginning. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { asksToTakeBack } from '#domain/partners/pdf/recall-request.ts';
+import { isRecallRequest } from '#domain/partners/pdf/recall-request.ts';
 
 describe('an answer takes a letter back', () => {
   for (const text of [
@@ -21,11 +21,11 @@ describe('an answer takes a letter back', () => {
     'Merci de reprendre ce message',
     ' « reprendre »',
   ])
-    it(`by ${JSON.stringify(text)}`, () => assert.ok(asksToTakeBack(text, false)));
+    it(`by ${JSON.stringify(text)}`, () => assert.ok(isRecallRequest(text, false)));
   it('in HTML', () => {
     const html =
       '<html><head><style>p{margin:0}</style></head><body><p>Zur&uuml;ckholen</p><p>Alice</p></body>';
-    assert.ok(asksToTakeBack(html, true));
+    assert.ok(isRecallRequest(html, true));
   });
   for (const text of [
     'Thank you!',
@@ -39,5 +39,5 @@ describe('an answer takes a letter back', () => {
     '',
     '> take back',
   ])
-    it(`not by ${JSON.stringify(text)}`, () => assert.ok(!asksToTakeBack(text, false)));
+    it(`not by ${JSON.stringify(text)}`, () => assert.ok(!isRecallRequest(text, false)));
 });

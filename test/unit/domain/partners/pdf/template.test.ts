@@ -11,8 +11,8 @@ const override = (
   mailDomain: string | null,
   language: 'de' | 'fr' | null,
   coverTitle: string,
-  look: TemplateOverride['look'] = {},
-): TemplateOverride => ({ mailDomain, language, look, texts: { coverTitle } });
+  look: TemplateOverride['branding'] = {},
+): TemplateOverride => ({ mailDomain, language, branding: look, texts: { coverTitle } });
 
 describe('a template', () => {
   it('is the standard one where nothing was changed', () => {

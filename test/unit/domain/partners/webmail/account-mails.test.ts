@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import {
-  announcement,
-  invitationMail,
-  newPasswordMail,
-  secondRemovedMail,
+  invitationNotice,
+  newMessageNotice,
+  newPasswordNotice,
+  twoFactorRemovedNotice,
 } from '#domain/partners/webmail/notices.ts';
 
 const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
@@ -18,29 +18,29 @@ for (const language of LANGUAGES) {
   describe(`mails to partners, ${language}`, () => {
     it('say who tells the password, until the partner has one of her own', () => {
       const facts = { sender: alice, link, address: mia };
-      const told = announcement(language, { ...facts, password: { toldBy: 'bob@example.org' } });
+      const told = newMessageNotice(language, { ...facts, password: { sharedBy: 'bob@example.org' } });
       assert.ok(
         [link, mia, alice, 'bob@example.org'].every((part) => told.text.includes(part)),
         told.text,
       );
       for (const password of ['own', 'separately'] as const) {
-        const { text } = announcement(language, { ...facts, password });
+        const { text } = newMessageNotice(language, { ...facts, password });
         assert.ok(text.includes(link) && !text.includes('bob@'), text);
       }
     });
     it('ask for a password, and tell of a new one', () => {
       const asked = { sender: alice, link, address: mia, untilMs: Date.UTC(2027, 0, 3), isReminder: false };
-      const { subject, text } = invitationMail(language, asked);
+      const { subject, text } = invitationNotice(language, asked);
       assert.ok(text.includes(link) && text.includes('2027'), text);
-      assert.notEqual(invitationMail(language, { ...asked, isReminder: true }).subject, subject);
+      assert.notEqual(invitationNotice(language, { ...asked, isReminder: true }).subject, subject);
       const facts = { sender: alice, url: link, password: 'separately' } as const;
-      const anew = newPasswordMail(language, { ...facts, withoutSecond: false });
+      const anew = newPasswordNotice(language, { ...facts, isTwoFactorRemoved: false });
       assert.ok(anew.text.includes(link) && anew.text.includes(alice), anew.text);
-      const removed = secondRemovedMail(language, facts);
+      const removed = twoFactorRemovedNotice(language, facts);
       const [what = ''] = removed.text.split('\n');
       assert.ok(removed.text.includes(link) && removed.text.includes(alice), removed.text);
       assert.ok(!anew.text.includes(what));
-      assert.ok(newPasswordMail(language, { ...facts, withoutSecond: true }).text.includes(what));
+      assert.ok(newPasswordNotice(language, { ...facts, isTwoFactorRemoved: true }).text.includes(what));
     });
   });
 }

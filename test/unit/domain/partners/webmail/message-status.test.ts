@@ -1,14 +1,17 @@
 /** A letter that is taken back, and what its sender is told; how often a partner is told of letters. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { mailboxNewsDecider, type NewsEvent } from '#domain/partners/webmail/mailbox-notifications.ts';
-import { type LetterEvent, letterDecider } from '#domain/partners/webmail/message-status.ts';
+import {
+  mailboxNotificationsDecider,
+  type NotificationEvent,
+} from '#domain/partners/webmail/mailbox-notifications.ts';
+import { type MessageStatusEvent, messageStatusDecider } from '#domain/partners/webmail/message-status.ts';
 import { specification } from '../../specification.ts';
 
-const letter = specification(letterDecider);
+const letter = specification(messageStatusDecider);
 const facts = { recipient: 'mia@client.example', sender: 'alice@example.org', by: 'operator' } as const;
 const servers = ['one', 'two'];
-const recalled: LetterEvent = { type: 'WebmailLetterRecalled', ...facts, servers, at: 1 };
+const recalled: MessageStatusEvent = { type: 'WebmailLetterRecalled', ...facts, servers, at: 1 };
 const answer = (server: string, found: 'unread' | 'read' | 'gone') =>
   ({ type: 'WebmailRecallAnswered', server, found, node: 'a', at: 2 }) as const;
 
@@ -20,7 +23,7 @@ describe('a letter that is taken back', () => {
   });
 
   it('is back when every server has hidden it, and not before', () => {
-    const endOf = (...events: LetterEvent[]) => letter.given(recalled, ...events).state().recall?.end;
+    const endOf = (...events: MessageStatusEvent[]) => letter.given(recalled, ...events).state().recall?.end;
     assert.equal(endOf(answer('one', 'unread')), null);
     assert.equal(endOf(answer('one', 'unread'), answer('two', 'unread')), 'unread');
     assert.equal(endOf(answer('one', 'unread'), answer('two', 'gone')), 'unread');
@@ -38,16 +41,22 @@ describe('a letter that is taken back', () => {
 
 describe('what is told of a letter', () => {
   it('is told by the gateway that recorded it', () => {
-    const told: LetterEvent = { type: 'WebmailSenderTold', what: 'read', node: 'a', at: 5 };
+    const told: MessageStatusEvent = { type: 'WebmailSenderTold', what: 'read', node: 'a', at: 5 };
     letter.given().when({ type: 'TellOfLetter', what: 'read', node: 'a', at: 5 }).records(told);
     letter.given(told).when({ type: 'TellOfLetter', what: 'read', node: 'b', at: 6 }).recordsNothing();
-    assert.equal(letter.given(told).state().told.read, 'a');
+    assert.equal(letter.given(told).state().notifiedBy.read, 'a');
   });
 });
 
 describe('announcements of several letters together', () => {
-  const news = specification(mailboxNewsDecider);
-  const first: NewsEvent = { type: 'WebmailPartnerTold', what: 'letters', item: 'one', node: 'a', at: 100 };
+  const news = specification(mailboxNotificationsDecider);
+  const first: NotificationEvent = {
+    type: 'WebmailPartnerTold',
+    what: 'letters',
+    item: 'one',
+    node: 'a',
+    at: 100,
+  };
   const tell = (item: string, at: number) =>
     ({ type: 'TellPartner', what: 'letters', item, node: 'b', everyMs: 60, at }) as const;
 

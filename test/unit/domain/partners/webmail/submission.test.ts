@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { isWrittenBy } from '#domain/partners/webmail/submission.ts';
-import { AnswerMail } from '#node/partners/page-kit/message-builder.ts';
+import { MessageBuilder } from '#node/partners/page-kit/message-builder.ts';
 
 const writtenBy = (from: string) =>
   octetsOf(
-    new AnswerMail('b').begin(
+    new MessageBuilder('b').begin(
       {
         from,
         to: ['anna@example.org'],

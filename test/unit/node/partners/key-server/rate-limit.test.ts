@@ -1,23 +1,23 @@
 /** Who may ask how often, and that an answer without a key tells nothing, by a clock of the test's own. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type LookUp, lookUps } from '#node/partners/key-server/lookup/rate-limit.ts';
+import { type Lookup, rateLimitedLookup } from '#node/partners/key-server/lookup/rate-limit.ts';
 
 const found = async (): Promise<string> => 'key';
 const none = async (): Promise<null> => null;
 
 /** `tookMs`: what a question takes inside. */
-function asked(): { lookUp: LookUp; clock: { ms: number }; waited: number[] } {
+function asked(): { lookUp: Lookup; clock: { ms: number }; waited: number[] } {
   const clock = { ms: 0 };
   const waited: number[] = [];
   const wait = async (ms: number): Promise<void> => {
     waited.push(ms);
   };
-  return { lookUp: lookUps(() => {}, { nowMs: () => clock.ms, wait }), clock, waited };
+  return { lookUp: rateLimitedLookup(() => {}, { nowMs: () => clock.ms, wait }), clock, waited };
 }
 
 async function kinds(
-  lookUp: LookUp,
+  lookUp: Lookup,
   count: number,
   question: () => Promise<string | null>,
   client = '192.0.2.1',

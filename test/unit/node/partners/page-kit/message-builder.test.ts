@@ -5,9 +5,9 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { type AnswerHead, AnswerMail } from '#node/partners/page-kit/message-builder.ts';
+import { MessageBuilder, type MessageHead } from '#node/partners/page-kit/message-builder.ts';
 
-const head: AnswerHead = {
+const head: MessageHead = {
   from: 'patient@mail.example',
   to: ['doctor@clinic.example'],
   cc: [],
@@ -24,8 +24,8 @@ interface UploadedFile {
   readonly pieces: readonly Uint8Array[];
 }
 
-function mailOf(changes: Partial<AnswerHead>, message: string, files: readonly UploadedFile[]) {
-  const mail = new AnswerMail('b0undary');
+function mailOf(changes: Partial<MessageHead>, message: string, files: readonly UploadedFile[]) {
+  const mail = new MessageBuilder('b0undary');
   const parts = [mail.begin({ ...head, ...changes }, message)];
   for (const { name, type, pieces } of files) {
     parts.push(mail.beginFile(name, type), ...pieces.map((piece) => mail.piece(piece)), mail.endFile());

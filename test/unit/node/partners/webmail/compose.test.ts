@@ -9,19 +9,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { pino } from 'pino';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
-import { beginForm, draftOctets, readDraft, readForm } from '#node/partners/webmail/compose/compose-form.ts';
-import { knownPeople, othersIn } from '#node/partners/webmail/compose/contacts.ts';
-import { htmlText } from '#node/partners/webmail/compose/html-to-text.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
+import {
+  initialForm,
+  readDraft,
+  readForm,
+  serialiseDraft,
+} from '#node/partners/webmail/compose/compose-form.ts';
+import { knownContacts, otherRecipients } from '#node/partners/webmail/compose/contacts.ts';
+import { htmlToText } from '#node/partners/webmail/compose/html-to-text.ts';
 import { quotedText } from '#node/partners/webmail/compose/original-message.ts';
 import { ownKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
-import { writtenTaker } from '#node/partners/webmail/compose/submissions.ts';
+import { submissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
-import { openPostBox, type PostBox } from '#node/partners/webmail/store/outbox.ts';
+import { type Outbox, openOutbox } from '#node/partners/webmail/store/outbox.ts';
 
 const domains = ['example.org', 'law.example'];
 const own = { address: 'mia@client.example', domains };
-const header: LetterHeader = {
+const header: MessageHeader = {
   v: 1,
   from: 'Alice Example <alice@example.org>',
   to: 'mia@client.example, Bob <bob@example.org>, carol@other.example',
@@ -42,25 +47,25 @@ describe('whom a partner writes to', () => {
       { ...header, from: 'Eve <eve@elsewhere.example>', writer: 'eve@elsewhere.example' },
       { ...header, from: 'Somebody else <chief@example.org>', writer: 'bob@example.org' },
     ];
-    assert.deepEqual(knownPeople(headers, domains), [
+    assert.deepEqual(knownContacts(headers, domains), [
       { address: 'alice@example.org', name: 'Alice Example' },
       { address: 'bob@example.org', name: '' },
     ]);
   });
 
   it('are, in an answer to all, the other readers of the organisation', () => {
-    assert.deepEqual(othersIn(header, own), ['bob@example.org', 'Dora@law.example']);
-    const form = beginForm('all', 'm.1', header, own);
+    assert.deepEqual(otherRecipients(header, own), ['bob@example.org', 'Dora@law.example']);
+    const form = initialForm('all', 'm.1', header, own);
     assert.deepEqual([form.to, form.cc], [['alice@example.org'], ['bob@example.org', 'Dora@law.example']]);
-    assert.deepEqual([beginForm('answer', 'm.1', header, own).cc, form.subject], [[], 'Re: The contract']);
-    assert.deepEqual(beginForm('forward', 'm.1', header, own).to, []);
+    assert.deepEqual([initialForm('answer', 'm.1', header, own).cc, form.subject], [[], 'Re: The contract']);
+    assert.deepEqual(initialForm('forward', 'm.1', header, own).to, []);
   });
 
   it('are those whom Reply-To names, of the organisation only', () => {
     const office = ['Bob@example.org', 'eve@elsewhere.example'];
-    const all = beginForm('all', 'm.1', header, own, office);
+    const all = initialForm('all', 'm.1', header, own, office);
     assert.deepEqual([all.to, all.cc], [['Bob@example.org'], ['Dora@law.example']]);
-    assert.deepEqual(beginForm('answer', 'm.1', header, own, office.slice(1)).to, ['alice@example.org']);
+    assert.deepEqual(initialForm('answer', 'm.1', header, own, office.slice(1)).to, ['alice@example.org']);
   });
 
   it('are read from the form, and from a draft of it', () => {
@@ -75,7 +80,7 @@ describe('whom a partner writes to', () => {
     ]);
     const form = readForm(fields) ?? assert.fail();
     assert.deepEqual([form.to, form.cc], [['a@example.org', 'b@example.org'], []]);
-    assert.deepEqual(readDraft(draftOctets(form)), form);
+    assert.deepEqual(readDraft(serialiseDraft(form)), form);
     assert.equal(readForm(new URLSearchParams({ about: '../../etc/passwd' })), null);
   });
 });
@@ -100,7 +105,7 @@ describe('HTML as the text of a quote', () => {
       <p class=MsoNormal>Dear Ms L&oacute;pez,<o:p></o:p></p><p class=MsoNormal><o:p>&nbsp;</o:p></p>
       <p class=MsoNormal>please
       <b>sign</b>. <span style='font-family:Wingdings'>J</span></p><p class=MsoNormal>Sarah</p></div></body></html>`;
-    assert.match(htmlText(html).text, /^Dear Ms López,\n\nplease sign\. [☺🙂]\ufe0f?\nSarah$/u);
+    assert.match(htmlToText(html).text, /^Dear Ms López,\n\nplease sign\. [☺🙂]\ufe0f?\nSarah$/u);
   });
   it('keeps lists, rows, quote levels, link targets and deletions', () => {
     const cases = {
@@ -115,7 +120,7 @@ describe('HTML as the text of a quote', () => {
       '<div style="display:none">teaser</div><script>x()</script><img src=cid:1 alt=Logo> 1 &lt; 2':
         '[Logo] 1 < 2',
     };
-    for (const [html, text] of Object.entries(cases)) assert.equal(htmlText(html).text, text);
+    for (const [html, text] of Object.entries(cases)) assert.equal(htmlToText(html).text, text);
   });
 });
 
@@ -145,15 +150,15 @@ describe('what a session has sealed', () => {
   let root: string;
   let session: string;
   let store: MailboxStore;
-  let posts: PostBox;
-  let calls: ReturnType<ReturnType<typeof writtenTaker>>;
+  let posts: Outbox;
+  let calls: ReturnType<ReturnType<typeof submissionReceiver>>;
 
   before(async () => {
     root = mkdtempSync(join(tmpdir(), 'sealgate-writing-'));
     session = join(root, 'session');
     for (const to of ['post', 'own']) mkdirSync(join(session, to, 'ready'), { recursive: true });
     store = await MailboxStore.open(join(root, 'store'), 0);
-    posts = openPostBox(join(root, 'posts'));
+    posts = openOutbox(join(root, 'posts'));
     const ports = {
       store,
       posts,
@@ -161,7 +166,7 @@ describe('what a session has sealed', () => {
       freeBytesMin: 0,
       log: pino({ level: 'silent' }),
     };
-    calls = writtenTaker(ports)({ mailbox, folder: session, keepDays: 90 });
+    calls = submissionReceiver(ports)({ mailbox, folder: session, keepDays: 90 });
   });
   after(async () => {
     await store.close();

@@ -1,7 +1,7 @@
 /** Figures keep their meaning when HTML is quoted as plain text. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { htmlText } from '#node/partners/webmail/compose/html-to-text.ts';
+import { htmlToText } from '#node/partners/webmail/compose/html-to-text.ts';
 
 const tableOf = (rows: string[][]): string =>
   `<table>${rows.map((cells) => `<tr>${cells.map((cell) => `\n<td>${cell}</td>`).join('')}</tr>`).join('')}</table>`;
@@ -9,7 +9,7 @@ const tableOf = (rows: string[][]): string =>
 it('marks exponents and footnote numbers, but not ordinals', () => {
   const html =
     '4 × 10<sup><span>9</span></sup>/L, 10<span style="vertical-align:super">-3</span>, 2<sup>nd</sup>';
-  assert.equal(htmlText(html).text, '4 × 10^9/L, 10^-3, 2nd');
+  assert.equal(htmlToText(html).text, '4 × 10^9/L, 10^-3, 2nd');
 });
 
 it('keeps a value in its column when the cell before it is empty', () => {
@@ -20,12 +20,12 @@ it('keeps a value in its column when the cell before it is empty', () => {
     ['Iron', '1', '1'],
   ];
   assert.equal(
-    htmlText(tableOf(rows)).text,
+    htmlToText(tableOf(rows)).text,
     'Drug | Morning | Evening\nInsulin | | 12\nAspirin | 1\nIron | 1 | 1',
   );
 });
 
 it('keeps a row of an Outlook table on one line', () => {
   const cells = ['Insulin', '&nbsp;', '12'].map((text) => `\n<p class=MsoNormal>${text}<o:p></o:p></p>\n`);
-  assert.equal(htmlText(tableOf([cells, cells])).text, 'Insulin |   | 12\nInsulin |   | 12');
+  assert.equal(htmlToText(tableOf([cells, cells])).text, 'Insulin |   | 12\nInsulin |   | 12');
 });

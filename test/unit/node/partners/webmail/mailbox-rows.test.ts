@@ -6,8 +6,8 @@ import type { MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts'
 import {
   type ItemRow,
   type MailboxRow,
-  mergedItem,
-  mergedMailbox,
+  mergeItemRows,
+  mergeMailboxRows,
 } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { NO_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
 
@@ -68,16 +68,16 @@ function convergesWith<Row>(merged: (one: Row, other: Row) => Row, rows: fc.Arbi
 }
 
 describe('rows of two webmail servers', () => {
-  it('of mails, drafts and marks come to the same', () => convergesWith(mergedItem, items));
-  it('of mailboxes and passwords come to the same', () => convergesWith(mergedMailbox, mailboxes));
+  it('of mails, drafts and marks come to the same', () => convergesWith(mergeItemRows, items));
+  it('of mailboxes and passwords come to the same', () => convergesWith(mergeMailboxRows, mailboxes));
 
   it('say by identity that nothing has changed, so that nothing is written', () => {
     fc.assert(
-      fc.property(items, (row) => mergedItem(row, { ...row }) === row),
+      fc.property(items, (row) => mergeItemRows(row, { ...row }) === row),
       { seed: 1 },
     );
     fc.assert(
-      fc.property(mailboxes, (row) => mergedMailbox(row, structuredClone(row)) === row),
+      fc.property(mailboxes, (row) => mergeMailboxRows(row, structuredClone(row)) === row),
       { seed: 1 },
     );
   });
@@ -85,7 +85,7 @@ describe('rows of two webmail servers', () => {
   it('drop a second step that was set up before its removal, whichever server has heard of that', () => {
     fc.assert(
       fc.property(mailboxes, mailboxes, (a, b) => {
-        const { owner, record } = mergedMailbox(a, b);
+        const { owner, record } = mergeMailboxRows(a, b);
         assert.ok(!owner?.second || isKept({ afterRemoval: 0, ...owner.second }, record));
       }),
       { seed: 1 },
@@ -95,7 +95,7 @@ describe('rows of two webmail servers', () => {
   it('keep a chosen password until there is a later one from inside', () => {
     fc.assert(
       fc.property(mailboxes, mailboxes, (a, b) => {
-        const both = mergedMailbox(a, b);
+        const both = mergeMailboxRows(a, b);
         const latest = Math.max(a.record.series, b.record.series);
         const hasChosen = [a, b].some((row) => row.record.series === latest && row.chosen !== null);
         assert.equal(both.chosen !== null, hasChosen);

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textLines } from '#domain/kernel/text/text-lines.ts';
-import type { LetterHeader } from '#domain/partners/webmail/message-header.ts';
+import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
-import { letterSearch } from '#node/partners/webmail/mailbox/search.ts';
-import { dayWords } from '#node/partners/webmail/mailbox/texts.ts';
+import { messageFilter } from '#node/partners/webmail/mailbox/search.ts';
+import { formatRelativeDay } from '#node/partners/webmail/mailbox/texts.ts';
 import { textHtml } from '#node/partners/webmail/pages/message-body.ts';
 
-const header: LetterHeader = {
+const header: MessageHeader = {
   ...{
     v: 1,
     from: 'Jörg Müller <jm@example.org>',
@@ -21,13 +21,13 @@ const header: LetterHeader = {
 };
 
 describe('a search', () => {
-  const finds = (words: string): boolean | undefined => letterSearch(words)?.(header);
+  const finds = (words: string): boolean | undefined => messageFilter(words)?.(header);
   it('finds words in any order, without case and accents', () => {
     for (const words of ['muller', 'MÜLLER vertrag', 'hafenstrasse jorg', 'grundriss.pdf', 'mia@client'])
       assert.equal(finds(words), true, words);
   });
   it('wants all of them', () => assert.equal(finds('müller rechnung'), false));
-  it('is none without words', () => assert.equal(letterSearch('  '), null));
+  it('is none without words', () => assert.equal(messageFilter('  '), null));
 });
 
 describe('a file from a letter', () => {
@@ -55,7 +55,7 @@ describe('a file from a letter', () => {
 
 describe('a day', () => {
   const now = Date.UTC(2026, 11, 20, 12);
-  const said = (atMs: number): string => dayWords('en', atMs, now);
+  const said = (atMs: number): string => formatRelativeDay('en', atMs, now);
   it('is said as people do', () => {
     assert.equal(said(Date.UTC(2026, 11, 20, 9, 5)), '09:05');
     assert.equal(said(Date.UTC(2026, 11, 19, 23)), 'yesterday');

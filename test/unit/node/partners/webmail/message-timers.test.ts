@@ -4,10 +4,10 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import type { TakeBack } from '#node/partners/webmail/link/link-server.ts';
-import { type LetterClock, letterClock } from '#node/partners/webmail/message-timers.ts';
+import type { RecallMessage } from '#node/partners/webmail/link/link-server.ts';
+import { type MessageTimers, messageTimers } from '#node/partners/webmail/message-timers.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
-import { letterTaker } from '#node/partners/webmail/recall.ts';
+import { messageRecaller } from '#node/partners/webmail/recall.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { NO_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
@@ -19,8 +19,8 @@ const MAILBOX = 'a'.repeat(32);
 describe('the clock of letters', () => {
   let folder = '';
   let store: MailboxStore;
-  let clock: LetterClock;
-  let takeBack: TakeBack;
+  let clock: MessageTimers;
+  let takeBack: RecallMessage;
   let notes: Note[] = [];
 
   beforeEach(async () => {
@@ -28,8 +28,8 @@ describe('the clock of letters', () => {
     store = await MailboxStore.open(folder, 0);
     notes = [];
     const write = (note: Note): void => void notes.push(note);
-    clock = letterClock(store, write);
-    takeBack = letterTaker(store, write);
+    clock = messageTimers(store, write);
+    takeBack = messageRecaller(store, write);
   });
   afterEach(async () => {
     await store.close();
@@ -48,7 +48,7 @@ describe('the clock of letters', () => {
   }
   const said = async (nowMs: number): Promise<string[]> => {
     notes = [];
-    await clock.look(nowMs);
+    await clock.tick(nowMs);
     return notes.map((note) => ('item' in note ? `${note.note} ${note.item}` : note.note));
   };
 
@@ -60,7 +60,7 @@ describe('the clock of letters', () => {
     assert.deepEqual(await said(59), []);
     assert.deepEqual(await said(60), ['waiting m.two']);
     assert.deepEqual(await said(61), []);
-    clock = letterClock(store, (note) => void notes.push(note));
+    clock = messageTimers(store, (note) => void notes.push(note));
     assert.deepEqual(await said(62), [], 'after a restart');
   });
 

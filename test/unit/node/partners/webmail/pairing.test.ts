@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { newToken, openPairing, type Pairing } from '#node/partners/webmail/link/pairing.ts';
-import { readToken } from '#node/partners/webmail/protocol/pairing-token.ts';
+import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 
 const DAY_MS = 86_400_000;
 const place = { host: '::1', port: 8446, fingerprint: 'a'.repeat(64) };
@@ -21,7 +21,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 const secretOf = (forNewOwner = false): string =>
-  readToken(newToken(folder, place, { nowMs, forNewOwner }))?.secret ?? assert.fail();
+  parsePairingToken(newToken(folder, place, { nowMs, forNewOwner }))?.secret ?? assert.fail();
 
 it('a token opens once, and within a day', () => {
   const secret = secretOf();

@@ -3,12 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Parser } from 'htmlparser2';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { type CleanHtml, cleanHtml } from '#node/partners/webmail/mailbox/sanitise-html.ts';
+import { type SanitisedHtml, sanitiseHtml } from '#node/partners/webmail/mailbox/sanitise-html.ts';
 
 const logo = { contentType: { value: 'image/png' } } as MimeEntity;
-const clean = (html: string, showsInternet = false): CleanHtml =>
-  cleanHtml(html, { showsInternet, picture: (source) => (source === 'cid:logo' ? logo : undefined) });
-const textOf = ({ pieces }: CleanHtml): string =>
+const clean = (html: string, showsInternet = false): SanitisedHtml =>
+  sanitiseHtml(html, {
+    showsRemoteImages: showsInternet,
+    picture: (source) => (source === 'cid:logo' ? logo : undefined),
+  });
+const textOf = ({ pieces }: SanitisedHtml): string =>
   pieces.map((piece) => (typeof piece === 'string' ? piece : 'PICTURE')).join('');
 
 const HOSTILE = [
@@ -78,16 +81,16 @@ describe('the HTML of a mail', () => {
     const html = '<img src="cid:logo" alt="Logo"><img src="http://example.com/a.png" alt="Harbour">';
     const held = clean(html);
     assert.match(textOf(held), /<img src="PICTURE" alt="Logo"><i>\[<bdi>Harbour<\/bdi>\]<\/i>/);
-    assert.ok(held.holdsBack && held.pictures.has(logo));
+    assert.ok(held.blocksImages && held.pictures.has(logo));
     const shown = clean(html, true);
     assert.match(textOf(shown), /src="https:\/\/example\.com\/a\.png"/);
-    assert.ok(!shown.holdsBack);
+    assert.ok(!shown.blocksImages);
   });
 
   it('never shows pixels that count readers', () => {
     const pixel = clean('<img src="https://count.example/1.gif" width="1" height="1">', true);
     assert.equal(textOf(pixel), '');
-    assert.ok(!pixel.holdsBack);
+    assert.ok(!pixel.blocksImages);
   });
 
   it('says where a link leads, unless its words do', () => {

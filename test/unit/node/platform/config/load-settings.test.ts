@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { besideTryOut } from '#node/partners/webmail/demo-settings.ts';
+import { withDemoWebmail } from '#node/partners/webmail/demo-settings.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -53,10 +53,10 @@ describe('sealgate.yaml', () => {
   });
 
   it('makes a webmail server where its file says so, and beside a try-out, for this machine only', () => {
-    assert.equal(besideTryOut(load('node: gw-1\n')).webmail, undefined);
+    assert.equal(withDemoWebmail(load('node: gw-1\n')).webmail, undefined);
     const { file: _, ...withoutFile } = load('tryOut: true\n');
     assert.equal(withoutFile.webmail, undefined);
-    const { webmail } = besideTryOut(withoutFile);
+    const { webmail } = withDemoWebmail(withoutFile);
     assert.deepEqual([webmail?.address, webmail?.linkAddress], ['127.0.0.1', '127.0.0.1']);
   });
 

@@ -36,7 +36,7 @@ const keys: PublicKeysPort = {
   ofWebKeyName: async () => null,
   ofKey: async () => null,
   isPublished: async () => true,
-  look: async () => null,
+  branding: async () => null,
   authorities: async () => null,
 };
 
