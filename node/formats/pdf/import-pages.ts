@@ -1,7 +1,7 @@
 /**
  * Pages of another program into our document: each is drawn on a page of ours, inside the margins, with its tags.
  *
- * What comes is of a closed kind (foreign-pages.ts); names, texts and numbers are written by our own writer.
+ * What comes is of a closed kind (imported-pages.ts); names, texts and numbers are written by our own writer.
  */
 
 import type {

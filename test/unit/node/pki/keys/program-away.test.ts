@@ -10,7 +10,7 @@ it('an OpenPGP key is not called malformed while the code that reads it is away'
   const place = { stream: keyStream('new'), version: 1, kind: 'KeyImported' };
   const seal = (): Promise<unknown> => keys.seal('openpgp', new Uint8Array(8), 'person/a@example.org', place);
   const away = registerHooks({
-    resolve: (name, context, next) => next(name.replace('openpgp-make', 'replaced'), context),
+    resolve: (name, context, next) => next(name.replace('openpgp-keys', 'replaced'), context),
   });
   await assert.rejects(seal(), { code: 'unavailable' });
   away.deregister();
