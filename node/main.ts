@@ -132,7 +132,7 @@ async function runProcess(name: ProcessName, args: string[], link: SupervisorLin
 async function runSupervisor(args: string[]): Promise<void> {
   const read = await settingsReader('start', args);
   const context = contextOf('start', read());
-  const { tryExtensions } = await import('#node/formats/extensions/check-extensions.ts');
+  const { checkExtensions: tryExtensions } = await import('#node/formats/extensions/check-extensions.ts');
   tryExtensions(context.settings);
   const readSettings = (): Settings => {
     const settings = read();

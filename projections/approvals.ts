@@ -9,7 +9,7 @@ import {
   isOpen,
 } from '#domain/admin/approvals/approval.ts';
 import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
-import { CONSENT_POLICY_STREAM, consentPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
+import { APPROVAL_POLICY_STREAM, approvalPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
@@ -28,11 +28,11 @@ interface SavedApprovals {
 
 export class ApprovalsProjection implements Projection<SavedApprovals> {
   readonly #all = new Map<string, KnownApproval>();
-  demandedFor: readonly ChosenAct[] = consentPolicyDecider.zero;
+  demandedFor: readonly ChosenAct[] = approvalPolicyDecider.zero;
 
   apply(event: RecordedEvent): void {
-    if (event.stream === CONSENT_POLICY_STREAM) {
-      this.demandedFor = evolve(consentPolicyDecider, this.demandedFor, event);
+    if (event.stream === APPROVAL_POLICY_STREAM) {
+      this.demandedFor = evolve(approvalPolicyDecider, this.demandedFor, event);
       return;
     }
     const id = streamId(event, 'approval');

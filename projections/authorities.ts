@@ -97,10 +97,10 @@ export function authorityConcerns(
   nowMs: number,
 ): AuthorityConcern[] {
   const all = [...authorities.authorities()].filter(({ facts }) => facts.notAfter > nowMs);
-  const newest = new Set(new Map(all.map((one) => [one.facts.purpose, one])).values());
-  return all.flatMap((one) => [
-    ...listConcerns(one, nowMs),
-    ...(newest.has(one) ? endConcerns(one, nowMs) : []),
+  const newest = new Set(new Map(all.map((item) => [item.facts.purpose, item])).values());
+  return all.flatMap((item) => [
+    ...listConcerns(item, nowMs),
+    ...(newest.has(item) ? endConcerns(item, nowMs) : []),
   ]);
 }
 

@@ -38,7 +38,7 @@ export class BackupsProjection implements Projection<Saved> {
     else {
       const tested = this.lastTested(run.gateway);
       const dropped = this.of(run.gateway).slice(RUNS_KEPT - 1);
-      const kept = runs.filter((one) => one === tested || !dropped.includes(one));
+      const kept = runs.filter((item) => item === tested || !dropped.includes(item));
       this.#state = { planned, runs: [{ ...run, name }, ...kept] };
     }
   }

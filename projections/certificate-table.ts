@@ -20,28 +20,28 @@ const HEX = /^(?:[0-9a-f]{2})*$/;
  * the others; then the length of each text, then the fingerprints and the others without anything in between.
  */
 class PackedTexts {
-  #octets = Buffer.alloc(BYTES_MIN);
+  #bytes = Buffer.alloc(BYTES_MIN);
   #used = 0;
 
   /** Gives their place. */
   add(fingerprints: readonly string[], others: readonly string[]): number {
     const [first, second] = [fingerprints.join(''), others.join('')];
-    const isHex = fingerprints.every((one) => HEX.test(one));
+    const isHex = fingerprints.every((item) => HEX.test(item));
     const firstBytes = isHex ? first.length / 2 : Buffer.byteLength(first);
     const secondBytes = Buffer.byteLength(second);
     const lengths = [...fingerprints, ...others].map((text) => text.length);
     const numbers = [lengths.length, firstBytes * 2 + Number(isHex), secondBytes, ...lengths];
     const place = this.#used;
     this.#used += numbers.length * NUMBER_BYTES + firstBytes + secondBytes;
-    if (this.#used > this.#octets.length) {
-      const more = Buffer.alloc(Math.max(this.#octets.length * 2, this.#used));
-      more.set(this.#octets);
-      this.#octets = more;
+    if (this.#used > this.#bytes.length) {
+      const more = Buffer.alloc(Math.max(this.#bytes.length * 2, this.#used));
+      more.set(this.#bytes);
+      this.#bytes = more;
     }
     let at = place;
-    for (const number of numbers) at = this.#octets.writeUIntLE(number, at, NUMBER_BYTES);
-    at += this.#octets.write(first, at, isHex ? 'hex' : 'utf8');
-    this.#octets.write(second, at);
+    for (const number of numbers) at = this.#bytes.writeUIntLE(number, at, NUMBER_BYTES);
+    at += this.#bytes.write(first, at, isHex ? 'hex' : 'utf8');
+    this.#bytes.write(second, at);
     return place;
   }
 
@@ -52,8 +52,8 @@ class PackedTexts {
     const from = place + (3 + count) * NUMBER_BYTES;
     const middle = from + (first >> 1);
     const all =
-      this.#octets.toString(first & 1 ? 'hex' : 'utf8', from, middle) +
-      this.#octets.toString('utf8', middle, middle + this.#number(place, 2));
+      this.#bytes.toString(first & 1 ? 'hex' : 'utf8', from, middle) +
+      this.#bytes.toString('utf8', middle, middle + this.#number(place, 2));
     const texts: string[] = [];
     for (let index = 0, begin = 0; index < count; index++) {
       const end = begin + this.#number(place, 3 + index);
@@ -64,18 +64,18 @@ class PackedTexts {
   }
 
   save(): Uint8Array {
-    return this.#octets.subarray(0, this.#used);
+    return this.#bytes.subarray(0, this.#used);
   }
 
   restore(saved: Uint8Array): void {
-    this.#octets = Buffer.alloc(Math.max(saved.length, BYTES_MIN));
-    this.#octets.set(saved);
+    this.#bytes = Buffer.alloc(Math.max(saved.length, BYTES_MIN));
+    this.#bytes.set(saved);
     this.#used = saved.length;
   }
 
   #number(place: number, index: number): number {
     const at = place + index * NUMBER_BYTES;
-    return this.#octets[at]! | (this.#octets[at + 1]! << 8) | (this.#octets[at + 2]! << 16);
+    return this.#bytes[at]! | (this.#bytes[at + 1]! << 8) | (this.#bytes[at + 2]! << 16);
   }
 }
 

@@ -25,7 +25,7 @@ interface SavedCertificates {
 
 /** `address`: in lower case. */
 const names = ({ facts }: KnownCertificate, address: string): boolean =>
-  facts.addresses.some((one) => one.toLowerCase() === address);
+  facts.addresses.some((item) => item.toLowerCase() === address);
 
 export class CertificatesProjection implements Projection<SavedCertificates> {
   readonly #all: CertificateTable;
@@ -76,11 +76,11 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   #rowOf(sha256: string): number | null {
-    const isIt = (row: number): boolean => {
+    const matches = (row: number): boolean => {
       const { facts, origin } = this.#all.at(row);
       return facts.sha256 === sha256 && (origin === 'own-ca' || !this.#erased.has(row));
     };
-    return this.#byFingerprint.findLast(sha256, isIt);
+    return this.#byFingerprint.findLast(sha256, matches);
   }
 
   /** From now on. */
@@ -89,10 +89,10 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     this.#byFingerprint.add(sha256, row);
     this.#byKey.add(publicKeySha256, row);
     if (usages.includes('ca')) this.#authorities.add(row);
-    for (const address of new Set(addresses.map((one) => one.toLowerCase()))) {
-      const isOfIt = (other: number): boolean =>
+    for (const address of new Set(addresses.map((item) => item.toLowerCase()))) {
+      const matches = (other: number): boolean =>
         !this.#erased.has(other) && names(this.#all.at(other), address);
-      const last = this.#byAddress.findLast(address, isOfIt);
+      const last = this.#byAddress.findLast(address, matches);
       if (last === null) this.#contested.delete(address);
       else if (this.#all.at(last).facts.publicKeySha256 !== publicKeySha256) this.#contested.add(address);
       this.#byAddress.add(address, row);
@@ -137,7 +137,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   /** All of one public key (hex SHA-256 of its SubjectPublicKeyInfo); none that `isOnlyInDirectory`. */
   ofKey(publicKeySha256: string): KnownCertificate[] {
     const known = this.#known(this.#byKey.of(publicKeySha256));
-    return known.filter((one) => one.facts.publicKeySha256 === publicKeySha256 && !isOnlyInDirectory(one));
+    return known.filter((item) => item.facts.publicKeySha256 === publicKeySha256 && !isOnlyInDirectory(item));
   }
 
   /** CA certificates, candidates for path building. */

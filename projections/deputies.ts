@@ -1,7 +1,7 @@
 /** Deputies by whom they stand in for, also those whose time is over. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type DeputyState, type Deputyship, deputyDecider } from '#domain/users/deputy.ts';
+import { type Delegation, type DeputyState, deputyDecider } from '#domain/users/deputy.ts';
 import { evolve, TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
@@ -26,7 +26,7 @@ export class DeputiesProjection extends TableProjection<Row> {
     return this.rows.get(addressKey(address))?.atMs ?? 0;
   }
 
-  *all(): Iterable<Deputyship> {
+  *all(): Iterable<Delegation> {
     for (const { state } of this.rows.values()) if (state) yield state;
   }
 }

@@ -4,7 +4,7 @@ import type { DirectoryNames } from '#domain/policy/directory-names.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
-import { type GroupWay, groupCircles, waysToGroups, withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { type GroupWay, groupCycles, groupPaths, withGroupsAbove } from '#domain/users/nested-groups.ts';
 import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
@@ -137,8 +137,8 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   }
 
   /** The groups of `about`, each with how the person comes into it. */
-  waysToGroups(addresses: readonly string[]): GroupWay[] {
-    return waysToGroups(this.#found(addresses).groups, this.#groupsOf);
+  groupPaths(addresses: readonly string[]): GroupWay[] {
+    return groupPaths(this.#found(addresses).groups, this.#groupsOf);
   }
 
   /** Lists that have something about this person, each with what it has. */
@@ -188,7 +188,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
         keys.some((key) => {
           const entry = entries.get(key);
           if (!entry || !(state.kind === 'people' || isGroupAddress(entry))) return false;
-          return key === address || entry.also.some((one) => entryKey(one) === address);
+          return key === address || entry.also.some((item) => entryKey(item) === address);
         }),
       );
   }
@@ -199,7 +199,8 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
     return others
       .map(entryKey)
       .filter(
-        (one) => this.#entriesOf(one).some((entry) => !isGroupAddress(entry)) && this.personOf(one) === key,
+        (item) =>
+          this.#entriesOf(item).some((entry) => !isGroupAddress(entry)) && this.personOf(item) === key,
       );
   }
 
@@ -238,8 +239,8 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
   /** Addresses of the same account, whether it is still there or not; of former ones those that nobody else has or had since. */
   addressesOfAccount(address: string): { readonly present: string[]; readonly former: string[] } {
     const key = entryKey(address);
-    const isFormer = (one: string): boolean =>
-      this.#holdersOf(one).length === 1 && !this.#isGiven(one, () => true);
+    const isFormer = (item: string): boolean =>
+      this.#holdersOf(item).length === 1 && !this.#isGiven(item, () => true);
     const [id, another] = this.#holdersOf(key).flatMap(({ ids }) => ids);
     if (id === undefined || another !== undefined) return { present: [], former: [] };
     const [name] = this.peopleNamed(id);
@@ -276,7 +277,7 @@ export class DirectoryProjection implements Projection<ReadonlyMap<string, Impor
 
   /** Groups that are in themselves. */
   circles(): string[][] {
-    return groupCircles(this.#indexed().groups.values(), this.#groupsOf);
+    return groupCycles(this.#indexed().groups.values(), this.#groupsOf);
   }
 
   readonly #groupsOf = (key: string): string[] => this.#entriesOf(key).flatMap(({ groups }) => groups);

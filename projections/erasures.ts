@@ -1,6 +1,6 @@
 /** Erasures: those that are under way, and where the statements of the others stand in the log. */
 
-import { type ErasureUnderWay, erasureDecider } from '#domain/users/erasure/erasure.ts';
+import { type ErasureInProgress, erasureDecider } from '#domain/users/erasure/erasure.ts';
 import { evolve, TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
@@ -12,7 +12,7 @@ export interface ErasureRecord {
   readonly actor: string;
   readonly reason: string;
   /** Null: it has ended. */
-  readonly underWay: ErasureUnderWay | null;
+  readonly underWay: ErasureInProgress | null;
 }
 
 /** By address, oldest first. */
@@ -23,7 +23,7 @@ export class ErasuresProjection extends TableProjection<readonly ErasureRecord[]
     const before = this.rows.get(address) ?? [];
     const underWay = evolve(erasureDecider, before.at(-1)?.underWay ?? null, event);
     const { position, atMs, actor, reason } = event;
-    const ended = before.filter((one) => one.underWay === null);
+    const ended = before.filter((item) => item.underWay === null);
     this.rows.set(address, [...ended, { address, position, atMs, actor, reason, underWay }]);
   }
 

@@ -40,10 +40,10 @@ export const KEY_ROWS = {
   partners: (models) =>
     [...models.partners.all()].map(({ address, announced, profile, form }) => ({
       id: address ?? '',
-      announced: announced ? announced.capabilities.map(capabilityWord) : null,
+      announced: announced ? announced.capabilities.map(formatCapability) : null,
       announcedWith: announced?.certificate ?? null,
       profile: profile?.name ?? 'automatic',
-      profileCapabilities: profile ? profile.capabilities.map(capabilityWord) : null,
+      profileCapabilities: profile ? profile.capabilities.map(formatCapability) : null,
       ...form,
     })),
   keys: (models) =>
@@ -84,7 +84,7 @@ export const KEY_ROWS = {
     })),
 } satisfies Record<string, (models: ReadModels) => readonly StateRow[]>;
 
-const capabilityWord = ({ oid, parameters }: Capability): string =>
+const formatCapability = ({ oid, parameters }: Capability): string =>
   parameters === null ? oid : `${oid}:${parameters}`;
 
 function authorityRows(models: ReadModels): StateRow[] {

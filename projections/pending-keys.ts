@@ -26,18 +26,18 @@ export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: n
     found.push({ id: `openpgp/${fingerprint}`, address, inUse: used ? `openpgp/${used.fingerprint}` : null });
   }
   const usableOf = perAddress((address) =>
-    certificates.ofAddress(address).filter((one) => one.trust !== 'distrusted' && encryptsNow(one, atMs)),
+    certificates.ofAddress(address).filter((item) => item.trust !== 'distrusted' && encryptsNow(item, atMs)),
   );
   const foremostOf = perAddress((address) => foremost(usableOf(address)));
   const rivals = [...certificates.contestedAddresses()]
     .flatMap(usableOf)
     .filter(({ trust }) => trust === 'by-path');
-  const each = [...new Map(rivals.map((one) => [one.facts.sha256, one])).values()];
-  for (const one of each.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
-    for (const address of one.facts.addresses) {
-      const used = foremostOf(address).find((other) => standsBefore(other, one));
+  const each = [...new Map(rivals.map((item) => [item.facts.sha256, item])).values()];
+  for (const item of each.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
+    for (const address of item.facts.addresses) {
+      const used = foremostOf(address).find((other) => standsBefore(other, item));
       if (!used) continue;
-      found.push({ id: `smime/${one.facts.sha256}`, address, inUse: `smime/${used.facts.sha256}` });
+      found.push({ id: `smime/${item.facts.sha256}`, address, inUse: `smime/${used.facts.sha256}` });
       break;
     }
   }
@@ -45,8 +45,8 @@ export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: n
 }
 
 /** Another key that is in use since before this one came. A later word of an operator has decided about both. */
-const standsBefore = (other: KnownCertificate, one: KnownCertificate): boolean =>
-  !isSameKey(other, one) && other.trustSince < one.trustSince;
+const standsBefore = (other: KnownCertificate, item: KnownCertificate): boolean =>
+  !isSameKey(other, item) && other.trustSince < item.trustSince;
 
 const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
   a.facts.publicKeySha256 === b.facts.publicKeySha256;
@@ -54,9 +54,9 @@ const isSameKey = (a: KnownCertificate, b: KnownCertificate): boolean =>
 /** Those that can be the first to stand before any: not one behind an older one of its key, or behind older ones of two keys. */
 function foremost(all: readonly KnownCertificate[]): KnownCertificate[] {
   const kept: KnownCertificate[] = [];
-  for (const one of all) {
-    const older = kept.filter(({ trustSince }) => trustSince <= one.trustSince);
-    if (!older.some((other) => isSameKey(other, one) || !isSameKey(other, older[0]!))) kept.push(one);
+  for (const item of all) {
+    const older = kept.filter(({ trustSince }) => trustSince <= item.trustSince);
+    if (!older.some((other) => isSameKey(other, item) || !isSameKey(other, older[0]!))) kept.push(item);
   }
   return kept;
 }

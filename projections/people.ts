@@ -142,7 +142,7 @@ export class PeopleProjection implements Projection<SavedPeople> {
   /** Mail domain → organisation. The same object until a mail domain changes. */
   domainOwners(): Readonly<Record<string, string>> {
     this.#domainOwners ??= Object.fromEntries(
-      [...this.domains()].map((one) => [one.domain, one.organisation]),
+      [...this.domains()].map((item) => [item.domain, item.organisation]),
     );
     return this.#domainOwners;
   }

@@ -40,7 +40,7 @@ export class ReachProjection extends CategoryProjection<Reach> {
   /** Addresses and domains that a certificate or key is assigned to. */
   targetsOf(key: string): string[] {
     return [...this.all()]
-      .filter(({ keys }) => keys.some((one) => one.key === key))
+      .filter(({ keys }) => keys.some((item) => item.key === key))
       .map(({ target }) => target);
   }
 

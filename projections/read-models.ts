@@ -31,8 +31,8 @@ import type { Projection, RecordedEvent } from './recorded-event.ts';
 import { SignInProjection } from './sign-in.ts';
 import {
   AlarmChannelsProjection,
+  ConnectionPolicyProjection,
   DirectoriesProjection,
-  DoorProjection,
   KeySearchProjection,
   TimeStampsProjection,
 } from './single-streams.ts';
@@ -86,7 +86,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly cloudServers = this.#add(new CloudServersProjection());
   readonly devices = this.#add(new DevicesProjection());
   readonly dkim = this.#add(new DkimProjection());
-  readonly door = this.#add(new DoorProjection());
+  readonly connectionPolicy = this.#add(new ConnectionPolicyProjection());
   readonly webmail = this.#add(new WebmailProjection());
   readonly alarmChannels = this.#add(new AlarmChannelsProjection());
   readonly upgrade = this.#add(new UpgradeProjection());

@@ -19,10 +19,11 @@ export function* peopleToReissue(
 ): Generator<EnrolledPerson> {
   for (const person of people.people()) {
     if (scope.kind === 'domain' && !isOf(scope.domain, person.address)) continue;
-    const present = [person.smime?.signature, person.smime?.encryption].flatMap((one) =>
-      one ? (certificates.get(one.certificate) ?? []) : [],
+    const present = [person.smime?.signature, person.smime?.encryption].flatMap((item) =>
+      item ? (certificates.get(item.certificate) ?? []) : [],
     );
-    if (scope.kind === 'authority' && !present.some((one) => one.authorityId === scope.authorityId)) continue;
+    if (scope.kind === 'authority' && !present.some((item) => item.authorityId === scope.authorityId))
+      continue;
     if (present.some(({ facts }) => issuedAt(facts) < before)) yield person;
   }
 }
@@ -35,13 +36,13 @@ export function* certificatesToRevoke(
   at: Instant,
   issuedAt: IssuedAt,
 ): Generator<KnownCertificate> {
-  for (const one of certificates.all()) {
-    const { authorityId, status, facts } = one;
+  for (const item of certificates.all()) {
+    const { authorityId, status, facts } = item;
     if (authorityId === null || status !== 'known' || facts.notAfter < at) continue;
     if (facts.addresses.length === 0 || issuedAt(facts) >= before) continue;
     if (scope.kind === 'authority' && authorityId !== scope.authorityId) continue;
     if (scope.kind === 'domain' && !facts.addresses.some((address) => isOf(scope.domain, address))) continue;
-    yield one;
+    yield item;
   }
 }
 

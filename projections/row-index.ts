@@ -40,12 +40,12 @@ export class RowIndex {
   }
 
   /** Looks at those that may have this key, the newest first, until one is it. */
-  findLast(key: string, isIt: (row: number) => boolean): number | null {
+  findLast(key: string, matches: (row: number) => boolean): number | null {
     const hash = hashOf(key);
     const entries = this.#entries;
     let entry = this.#newest[hash & (this.#newest.length - 1)]!;
     for (; entry !== NONE; entry = entries[entry + AT.before]!)
-      if (entries[entry + AT.hash] === hash && isIt(entries[entry + AT.row]!))
+      if (entries[entry + AT.hash] === hash && matches(entries[entry + AT.row]!))
         return entries[entry + AT.row]!;
     return null;
   }

@@ -185,8 +185,8 @@ export const SECTION_ROWS = {
       id: name,
       ...settings,
       passwords: passwords.map(({ setAt }) => setAt),
-      certificates: certificates.map((one) => (one.by === 'name' ? one.name : one.sha256)),
-      authorityMarks: certificates.flatMap((one) => (one.by === 'name' ? [markOf(one.authority)] : [])),
+      certificates: certificates.map((item) => (item.by === 'name' ? item.name : item.sha256)),
+      authorityMarks: certificates.flatMap((item) => (item.by === 'name' ? [markOf(item.authority)] : [])),
       isOn,
     })),
   cloudServers: (models) =>
@@ -215,8 +215,9 @@ export const SECTION_ROWS = {
     ),
   ],
   connectionRules: (models) =>
-    models.door.rules.map(({ name, ...rule }, i) => ({ id: name, place: i + 1, ...rule })),
-  receiveLimits: (models) => Object.entries(models.door.limits).map(([name, value]) => ({ id: name, value })),
+    models.connectionPolicy.rules.map(({ name, ...rule }, i) => ({ id: name, place: i + 1, ...rule })),
+  receiveLimits: (models) =>
+    Object.entries(models.connectionPolicy.limits).map(([name, value]) => ({ id: name, value })),
   roles: (models) => [...models.ownRoles.all].map(([id, permissions]) => ({ id, permissions })),
   tokens: (models) =>
     [...models.apiTokens.all()].map(({ status, facts: { tokenId, maker, scope, organisation, until } }) => ({
@@ -236,7 +237,7 @@ export const SECTION_ROWS = {
       secretMark: markOf(sealed),
     })),
   erasures: (models) =>
-    [...new Map(models.erasures.all().map((one) => [one.address, one])).values()].map(
+    [...new Map(models.erasures.all().map((item) => [item.address, item])).values()].map(
       ({ address, atMs, underWay }) => ({ id: address, erasedAtMs: atMs, isUnderWay: underWay !== null }),
     ),
   signIn: ({

@@ -83,12 +83,12 @@ const SETTINGS: readonly Setting[] = [
   setting(
     REPLACEMENT_STREAM,
     replacementDecider,
-    (one) => one && { of: one.name, withoutDrain: one.withoutDrain },
+    (item) => item && { of: item.name, withoutDrain: item.withoutDrain },
   ),
   setting(
     UPGRADE_STREAM,
     upgradeDecider,
-    (one) => one && { version: one.version, state: one.state, upgraded: one.done, step: one.step },
+    (item) => item && { version: item.version, state: item.state, upgraded: item.done, step: item.step },
   ),
   setting(
     'settings/',
@@ -107,15 +107,15 @@ const isFamily = ({ stream }: Setting): boolean => stream.endsWith('/');
 
 export class SettingStreams {
   readonly #all = new Map(
-    SETTINGS.filter((one) => !isFamily(one)).map((one) => [
-      one.stream,
-      { setting: one, state: one.decider.zero },
+    SETTINGS.filter((item) => !isFamily(item)).map((item) => [
+      item.stream,
+      { setting: item, state: item.decider.zero },
     ]),
   );
 
   apply(event: RecordedEvent): void {
-    const found = SETTINGS.find((one) =>
-      isFamily(one) ? event.stream.startsWith(one.stream) : event.stream === one.stream,
+    const found = SETTINGS.find((item) =>
+      isFamily(item) ? event.stream.startsWith(item.stream) : event.stream === item.stream,
     );
     if (!found) return;
     const { state } = this.#all.get(event.stream) ?? { state: found.decider.zero };

@@ -73,7 +73,7 @@ export class DirectoriesProjection extends StreamProjection<ReadonlyMap<string, 
 }
 
 /** Who may connect and what they may say: connection rules, and limits for all connections. */
-export class DoorProjection extends StreamProjection<Door> {
+export class ConnectionPolicyProjection extends StreamProjection<Door> {
   constructor() {
     super(DOOR_STREAM, doorDecider);
   }

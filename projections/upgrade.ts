@@ -3,14 +3,14 @@ import { UPGRADE_STREAM, type Upgrade, type UpgradeEvent, upgradeDecider } from 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
-export interface AskedUpgrade extends Upgrade {
+export interface RequestedUpgrade extends Upgrade {
   readonly actor: string;
   readonly reason: string;
   readonly begunAtMs: number;
 }
 
-export class UpgradeProjection implements Projection<AskedUpgrade | null> {
-  last: AskedUpgrade | null = null;
+export class UpgradeProjection implements Projection<RequestedUpgrade | null> {
+  last: RequestedUpgrade | null = null;
 
   apply(event: RecordedEvent): void {
     if (event.stream !== UPGRADE_STREAM) return;
@@ -21,11 +21,11 @@ export class UpgradeProjection implements Projection<AskedUpgrade | null> {
     this.last = upgrade && asked && { ...asked, ...upgrade };
   }
 
-  save(): AskedUpgrade | null {
+  save(): RequestedUpgrade | null {
     return this.last;
   }
 
-  restore(last: AskedUpgrade | null): void {
+  restore(last: RequestedUpgrade | null): void {
     this.last = last;
   }
 }

@@ -85,7 +85,9 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   /** By name. */
   servers(): NamedWebmailServer[] {
     return [...this.#servers.byId]
-      .flatMap(([name, one]) => (one.status === 'here' ? [{ ...one.server, name, since: one.since }] : []))
+      .flatMap(([name, item]) =>
+        item.status === 'here' ? [{ ...item.server, name, since: item.since }] : [],
+      )
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 }

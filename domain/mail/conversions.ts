@@ -2,7 +2,7 @@
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import type { OutlookOnly } from '#domain/formats/tnef/unpack-mail.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { withoutSteering } from '#domain/kernel/text/bidi.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { statusTexts } from './status-texts.ts';
 
 export interface Conversions {
@@ -38,7 +38,7 @@ export function conversionNotices(conversions: Conversions, language: Language):
 /** The labels are the sender's words, so they are quoted. */
 function listed(heading: string, labels: readonly string[]): string[] {
   const quoted = labels.slice(0, LABELS_MAX).map((label) => {
-    const text = cleanLine(withoutSteering(label)).slice(0, LABEL_CHARACTERS_MAX).toWellFormed();
+    const text = cleanLine(stripBidiControls(label)).slice(0, LABEL_CHARACTERS_MAX).toWellFormed();
     return `"${text.replaceAll('"', "'")}"`;
   });
   return quoted.length === 0 ? [] : [`${heading} ${quoted.join(', ')}.`];

@@ -7,7 +7,7 @@
  */
 
 import { attributesOf, decodeReferences, htmlTokens, REFERENCE } from '#domain/formats/html/html-tokens.ts';
-import { withoutSteering } from '#domain/kernel/text/bidi.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { isSafeValue, SafeStyles } from './html-style.ts';
 
 const names = (list: string): ReadonlySet<string> => new Set(list.split(' '));
@@ -156,7 +156,7 @@ class Writer {
 
 /** Empty when the link leads nowhere that a reader could go. */
 function linkTarget(href: string): string {
-  const target = withoutSteering(href)
+  const target = stripBidiControls(href)
     .replace(/\p{Cc}+/gu, '')
     .trim();
   return /^(?:#|javascript:|vbscript:|data:|cid:)/i.test(target) ? '' : target;

@@ -6,7 +6,7 @@ import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { withoutSteering } from '#domain/kernel/text/bidi.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { protectionOf } from './protection-kind.ts';
 import type { Technology } from './verdict.ts';
 
@@ -86,7 +86,7 @@ function protectionIn(octets: Octets, entity: MimeEntity): OutlinePart['protecti
 }
 
 const shown = (text: string, charactersMax: number): string =>
-  withoutSteering(text)
+  stripBidiControls(text)
     .replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]+/g, ' ')
     .trim()
     .slice(0, charactersMax);

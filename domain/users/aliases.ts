@@ -4,7 +4,7 @@
  *
  * Lists of earlier versions have all names as they were written, until they are read again.
  */
-import { usualSpelling } from './cell-values.ts';
+import { normaliseDn } from './cell-values.ts';
 import { entryKey, type ListEntry } from './list-entry.ts';
 
 const SHOWN = 'name:';
@@ -18,7 +18,7 @@ export const isAddress = (name: string): boolean => /@[^,]*$/.test(name);
 
 /** It never ends like a mail address. */
 export const distinguishedKey = (name: string): string =>
-  entryKey(usualSpelling(name)).replace(/@(?=[^,]*$)/g, escaped);
+  entryKey(normaliseDn(name)).replace(/@(?=[^,]*$)/g, escaped);
 
 /** Of a `uid`. */
 export const accountKey = (uid: string): string => `uid=${entryKey(uid).replace(/[,;|=@]/g, escaped)}`;
@@ -33,9 +33,10 @@ export const withoutKind = (name: string): string =>
 export const groupAddressKey = (group: string): string =>
   `${OF_GROUP}${entryKey(group).replace(/@/g, escaped)}`;
 
-export const isGroupAddress = ({ also }: ListEntry): boolean => also.some((one) => one.startsWith(OF_GROUP));
+export const isGroupAddress = ({ also }: ListEntry): boolean =>
+  also.some((item) => item.startsWith(OF_GROUP));
 
 /** Of an `objectGUID` or `entryUUID`: it stays when all other names change. */
 export const idKey = (id: string): string => `${ID}${entryKey(id).replace(/@/g, escaped)}`;
 
-export const idsOf = ({ also }: ListEntry): string[] => also.filter((one) => one.startsWith(ID));
+export const idsOf = ({ also }: ListEntry): string[] => also.filter((item) => item.startsWith(ID));

@@ -38,11 +38,11 @@ const BY_TITLE = new Map(
 );
 
 /** Of a column or of a name in a rule; null: it is none of the usual ones. */
-export function usualAttribute(written: string): string | null {
+export function standardAttribute(written: string): string | null {
   const plain = written.toLowerCase().replace(/[\s._-]+/g, '');
   // Fields of Active Directory and Exchange that each company uses as it likes.
   const own = /^(?:extension|custom)attribute(\d{1,2})$/.exec(plain);
   return own ? `extensionAttribute${own[1]}` : (BY_TITLE.get(plain) ?? null);
 }
 
-export const attributeName = (written: string): string => usualAttribute(written) ?? written.trim();
+export const attributeName = (written: string): string => standardAttribute(written) ?? written.trim();

@@ -32,15 +32,15 @@ const short = (values: readonly string[]): string[] => [
 ];
 
 /** An entry may be named by any attribute: `mail=jo@example.org,ou=People,o=Example`. */
-export const isDistinguished = (text: string): boolean =>
+export const isDistinguishedName = (text: string): boolean =>
   /^[a-z][\w-]*=.*,\s*(?:DC|OU|O|CN|C|L|ST)=/i.test(text);
 
 /**
  * One spelling for a name of a directory (RFC 4514): no spaces around its parts, `\,` for `\2C`, letters for their octets, and
  * without the number that `uniqueMember` may have behind it (RFC 4517 §3.3.21). Any other text stays.
  */
-export function usualSpelling(name: string): string {
-  if (!/[\\#]|\s[,=]|[,=]\s/.test(name) || !isDistinguished(name)) return name;
+export function normaliseDn(name: string): string {
+  if (!/[\\#]|\s[,=]|[,=]\s/.test(name) || !isDistinguishedName(name)) return name;
   return name
     .replace(/#'[01]*'B$/, '')
     .replace(/((?:\\[0-9a-f]{2})+)|\\.|\s*([,=])\s*/gis, (all, run?: string, sign?: string) =>
@@ -59,7 +59,7 @@ const BETWEEN_NAMES =
 
 /** Also one that has a single part. */
 export const isOfDirectory = (name: string): boolean =>
-  /^(?:CN|OU|uid)=/i.test(name) || isDistinguished(name);
+  /^(?:CN|OU|uid)=/i.test(name) || isDistinguishedName(name);
 
 /** Names of a directory, or plain ones, or both; plain ones alone may also be separated by commas. */
 export function namesIn(cell: string): string[] {
@@ -72,7 +72,7 @@ export function namesIn(cell: string): string[] {
 
 /** `CN=Board\, EMEA,OU=Groups,DC=example,DC=org` → `Board, EMEA` (RFC 4514 §2.4); any other text stays. */
 export function commonName(name: string): string {
-  if (!isDistinguished(name)) return name;
+  if (!isDistinguishedName(name)) return name;
   const first = /^[\w-]+=((?:\\.|[^,\\])*)/s.exec(name)?.[1] ?? name;
   const octets = first.replace(/(?:\\[0-9a-f]{2})+/gi, textOfOctets);
   return oneLine(octets.replace(/\\(.)/gs, '$1'));
@@ -93,9 +93,9 @@ export function addressesIn(cell: string): FoundAddresses {
   const written = readable(cell)
     .replace(X400, '')
     .split(/[;|\n]/);
-  const ofExchange = written.filter((one) => /^\s*\w+:/.test(one) && !/^\s*mailto:/i.test(one));
-  const plain = written.filter((one) => !ofExchange.includes(one)).join(';');
-  const smtp = ofExchange.map((one) => /^\s*(smtp|SMTP):(.*)$/i.exec(one)).filter((one) => one !== null);
+  const ofExchange = written.filter((item) => /^\s*\w+:/.test(item) && !/^\s*mailto:/i.test(item));
+  const plain = written.filter((item) => !ofExchange.includes(item)).join(';');
+  const smtp = ofExchange.map((item) => /^\s*(smtp|SMTP):(.*)$/i.exec(item)).filter((item) => item !== null);
   const all = [
     ...smtp.filter(([, kind]) => kind === 'SMTP').map(([, , address = '']) => address.trim()),
     ...writtenAddresses(plain),
@@ -103,10 +103,10 @@ export function addressesIn(cell: string): FoundAddresses {
   ];
   const addresses = new Set<string>();
   const wrong: string[] = [];
-  for (const one of all) {
-    const parsed = parseMailbox(one);
+  for (const item of all) {
+    const parsed = parseMailbox(item);
     if (parsed.ok) addresses.add(addressKey(parsed.address.text));
-    else wrong.push(one);
+    else wrong.push(item);
   }
   return { addresses: [...addresses], wrong };
 }

@@ -14,7 +14,7 @@ export const deputyStream = (address: string): string => `deputy/${addressKey(ad
 /** Longer than any leave that ends by itself; what lasts for ever is a matter of the mail server. */
 const LASTS_MS_MAX = 400 * DAY_MS;
 
-export interface Deputyship {
+export interface Delegation {
   /** Of the absent one. */
   readonly address: string;
   readonly deputy: string;
@@ -28,22 +28,22 @@ export interface Deputyship {
 }
 
 export type DeputyCommand =
-  | ({ readonly type: 'AppointDeputy'; readonly at: Instant } & Deputyship)
+  | ({ readonly type: 'AppointDeputy'; readonly at: Instant } & Delegation)
   | { readonly type: 'DismissDeputy'; readonly at: Instant };
 
 export type DeputyEvent =
-  | ({ readonly type: 'DeputyAppointed'; readonly at: Instant } & Deputyship)
+  | ({ readonly type: 'DeputyAppointed'; readonly at: Instant } & Delegation)
   | { readonly type: 'DeputyDismissed'; readonly at: Instant };
 
 export type DeputyRefusal = 'no-deputy' | 'own-deputy' | 'no-such-time';
 
 /** Also one whose time is over, or has not come. */
-export type DeputyState = Deputyship | null;
+export type DeputyState = Delegation | null;
 
 export const deputyDecider: Decider<DeputyCommand, DeputyEvent, DeputyState, DeputyRefusal> = {
   zero: null,
   decide,
-  evolve: (_, event) => (event.type === 'DeputyAppointed' ? deputyshipOf(event) : null),
+  evolve: (_, event) => (event.type === 'DeputyAppointed' ? delegationOf(event) : null),
   schemas: { DeputyAppointed: 1, DeputyDismissed: 1 },
 };
 
@@ -53,7 +53,7 @@ function decide(command: DeputyCommand, state: DeputyState): Decision<DeputyEven
     return state === null || state.until <= at
       ? refuse('no-deputy')
       : accept({ type: 'DeputyDismissed', at });
-  const wanted = deputyshipOf(command);
+  const wanted = delegationOf(command);
   const { address, deputy, from, until } = wanted;
   if (addressKey(address) === addressKey(deputy)) return refuse('own-deputy');
   if (until <= from || until <= at || until - from > LASTS_MS_MAX) return refuse('no-such-time');
@@ -61,7 +61,7 @@ function decide(command: DeputyCommand, state: DeputyState): Decision<DeputyEven
   return isSame ? accept() : accept({ type: 'DeputyAppointed', ...wanted, at });
 }
 
-function deputyshipOf(source: Deputyship): Deputyship {
+function delegationOf(source: Delegation): Delegation {
   const { address, deputy, from, until, keepsMail, withPrivate } = source;
   return { address, deputy, from, until, keepsMail, withPrivate };
 }
@@ -98,7 +98,7 @@ export function readersFor(
 }
 
 /** Whether the mail of `address` would come back to it by way of this deputy, while all on the way are away. */
-export function goesInCircles(wanted: Deputyship, deputyOf: (address: string) => DeputyState): boolean {
+export function formsCycle(wanted: Delegation, deputyOf: (address: string) => DeputyState): boolean {
   const passed = new Set<string>();
   let { from, until } = wanted;
   for (let absent = wanted.deputy; !passed.has(addressKey(absent)); ) {

@@ -45,7 +45,9 @@ export type DirectoryLookup = z.infer<typeof directoryLookupSchema>;
 export function isPartnerOf({ partners }: DirectoryLookup, address: string): boolean {
   const key = addressKey(address);
   const domain = key.slice(key.lastIndexOf('@') + 1);
-  return partners.some((one) => (one.includes('@') ? addressKey(one) === key : one.toLowerCase() === domain));
+  return partners.some((item) =>
+    item.includes('@') ? addressKey(item) === key : item.toLowerCase() === domain,
+  );
 }
 
 export const DIRECTORIES_STREAM = 'directories';
@@ -136,7 +138,7 @@ export const directorySchema = z.strictObject({
   /** If more than this share of the people, of the seats or of a group would vanish, an operator is asked. */
   vanishPercentMax: z.number().int().min(0).max(100).default(10),
   /** Silent for longer: what is known is old enough for an alarm. */
-  patienceHours: z.number().int().min(1).max(8760).default(72),
+  patienceHours: z.number().int().min(1).max(8760).default(72), // legacy name
 });
 
 export type DirectorySettings = z.infer<typeof directorySchema>;
@@ -239,13 +241,14 @@ function decideSettings(
   const settings = read.data;
   const others = [...directories]
     .filter(([key]) => key !== directoryKey(settings.name))
-    .map(([, one]) => one.settings);
+    .map(([, item]) => item.settings);
   const lists = [settings.peopleList, settings.groupsList].map(directoryKey);
   if (lists[0] === lists[1]) return refuse('malformed');
   // Each would take away what the other one has brought.
   if (
     others.some(
-      (one) => lists.includes(directoryKey(one.peopleList)) || lists.includes(directoryKey(one.groupsList)),
+      (item) =>
+        lists.includes(directoryKey(item.peopleList)) || lists.includes(directoryKey(item.groupsList)),
     )
   )
     return refuse('list-of-another-directory');
@@ -261,7 +264,7 @@ function evolve(before: Directories, event: DirectoriesEvent): Directories {
     // Read through the schema: what an earlier version recorded gets what was added since.
     const settings = directorySchema.parse(event.settings);
     const known = directoryNamed(before, settings.name);
-    const isStarted = known?.isStarted === true && takesTheSame(known.settings, settings);
+    const isStarted = known?.isStarted === true && hasSameScope(known.settings, settings);
     return after.set(directoryKey(settings.name), {
       settings,
       isStarted,
@@ -282,10 +285,10 @@ function evolve(before: Directories, event: DirectoriesEvent): Directories {
 }
 
 /** Whoever changes what is taken, or who gets a seat, looks at the difference again before it counts. */
-function takesTheSame(before: DirectorySettings, after: DirectorySettings): boolean {
-  const taken = (one: DirectorySettings): string => {
-    const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats } = one;
-    const more = [seats, one.readsCertificates, one.publishes];
+function hasSameScope(before: DirectorySettings, after: DirectorySettings): boolean {
+  const taken = (item: DirectorySettings): string => {
+    const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats } = item;
+    const more = [seats, item.readsCertificates, item.publishes];
     return JSON.stringify([base, follow, peopleFilter, groupsFilter, peopleList, groupsList, ...more]);
   };
   return taken(before) === taken(after);

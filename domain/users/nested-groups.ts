@@ -24,12 +24,12 @@ export interface GroupWay {
 }
 
 /** As `withGroupsAbove`, each with the shortest way to it. */
-export function waysToGroups(groups: Iterable<string>, groupsOf: GroupsOf): GroupWay[] {
+export function groupPaths(groups: Iterable<string>, groupsOf: GroupsOf): GroupWay[] {
   const found = new Map<string, GroupWay>();
   let level: GroupWay[] = [...groups].map((name) => ({ name, through: null }));
   while (level.length > 0) {
     const fresh = level.filter(({ name }) => !found.has(entryKey(name)));
-    for (const way of fresh) found.set(entryKey(way.name), way);
+    for (const step of fresh) found.set(entryKey(step.name), step);
     level = fresh.flatMap(({ name: through }) =>
       groupsOf(entryKey(through)).map((name) => ({ name, through })),
     );
@@ -38,7 +38,7 @@ export function waysToGroups(groups: Iterable<string>, groupsOf: GroupsOf): Grou
 }
 
 /** Groups that are in themselves by way of others, each circle once: `['A', 'B']` is A in B in A. */
-export function groupCircles(groups: Iterable<string>, groupsOf: GroupsOf): string[][] {
+export function groupCycles(groups: Iterable<string>, groupsOf: GroupsOf): string[][] {
   const circles: string[][] = [];
   const done = new Set<string>();
   for (const start of groups) {

@@ -77,7 +77,7 @@ export const peopleListDecider: Decider<PeopleListCommand, PeopleListEvent, Peop
   schemas: { PeopleListImported: 1, PeopleListRemoved: 1 },
 };
 
-export const takesMany = (losing: number, size: number): boolean => losing > size * TAKES_SHARE_MAX;
+export const removesTooMany = (losing: number, size: number): boolean => losing > size * TAKES_SHARE_MAX;
 
 function decide(
   command: PeopleListCommand,
@@ -90,7 +90,7 @@ function decide(
   if (before.kind !== null && before.kind !== kind) return refuse('list-of-other-kind');
   if (version !== before.version) return refuse('list-changed');
   if (set.length === 0 && gone.length === 0) return accept();
-  if (!confirmed && takesMany(losing, before.size)) return refuse('takes-many');
+  if (!confirmed && removesTooMany(losing, before.size)) return refuse('takes-many');
   const parts = packed(set, PART_BYTES_MAX);
   if (parts.length * PART_BYTES_MAX > IMPORT_BYTES_MAX) return refuse('list-too-large');
   const events = (parts.length > 0 ? parts : [{ texts: [], entries: [] }]).map(

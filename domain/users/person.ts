@@ -20,7 +20,7 @@ export interface CertifiedKey {
   readonly certificate: string;
 }
 
-export interface SmimeEquipment {
+export interface SmimeKeys {
   readonly signature: CertifiedKey;
   /** The same as `signature` where one certificate serves both. */
   readonly encryption: CertifiedKey;
@@ -30,13 +30,13 @@ export interface SmimeEquipment {
   readonly notAfter: Instant;
 }
 
-export const keysOf = ({ signature, encryption, postQuantum = [] }: SmimeEquipment): CertifiedKey[] => [
+export const keysOf = ({ signature, encryption, postQuantum = [] }: SmimeKeys): CertifiedKey[] => [
   signature,
   encryption,
   ...postQuantum,
 ];
 
-export interface OpenPgpEquipment {
+export interface OpenPgpKeyRef {
   readonly keyId: string;
   /** Hex, lower case. */
   readonly fingerprint: string;
@@ -68,8 +68,8 @@ export type PersonCommand =
       readonly language: Language;
       readonly at: Instant;
     }
-  | { readonly type: 'EquipWithSmime'; readonly smime: SmimeEquipment; readonly at: Instant }
-  | { readonly type: 'EquipWithOpenPgp'; readonly openPgp: OpenPgpEquipment; readonly at: Instant }
+  | { readonly type: 'EquipWithSmime'; readonly smime: SmimeKeys; readonly at: Instant }
+  | { readonly type: 'EquipWithOpenPgp'; readonly openPgp: OpenPgpKeyRef; readonly at: Instant }
   /** Null: an operator answers for the seat, whatever directories say. */
   | { readonly type: 'LinkPerson'; readonly link: DirectoryLink | null; readonly at: Instant }
   | {
@@ -96,8 +96,8 @@ export type PersonEvent =
       readonly language: Language;
       readonly at: Instant;
     }
-  | { readonly type: 'PersonEquippedWithSmime'; readonly smime: SmimeEquipment; readonly at: Instant }
-  | { readonly type: 'PersonEquippedWithOpenPgp'; readonly openPgp: OpenPgpEquipment; readonly at: Instant }
+  | { readonly type: 'PersonEquippedWithSmime'; readonly smime: SmimeKeys; readonly at: Instant }
+  | { readonly type: 'PersonEquippedWithOpenPgp'; readonly openPgp: OpenPgpKeyRef; readonly at: Instant }
   | { readonly type: 'PersonLinked'; readonly link: DirectoryLink | null; readonly at: Instant }
   | { readonly type: 'PersonRetired'; readonly now: string | null; readonly at: Instant }
   | { readonly type: 'PersonRemoved'; readonly at: Instant };
@@ -110,8 +110,8 @@ export type PersonRefusal =
   | 'malformed-name';
 
 interface Equipment {
-  readonly smime: SmimeEquipment | null;
-  readonly openPgp: OpenPgpEquipment | null;
+  readonly smime: SmimeKeys | null;
+  readonly openPgp: OpenPgpKeyRef | null;
 }
 
 interface RetiredPerson extends Equipment {

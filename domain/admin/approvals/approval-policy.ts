@@ -6,7 +6,7 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 // Acts for which the company can demand the consent of a second person. An act is named in the log: names stay.
 
 /** Those that are chosen one by one. */
-export const CHOSEN_ACTS = [
+export const APPROVABLE_ACTIONS = [
   /** One private key leaves the gateway. */
   'export-private-key',
   /** The private key of the root is taken off the gateways, into a file. */
@@ -22,7 +22,7 @@ export const CHOSEN_ACTS = [
   /** A gateway goes on without the majority. Nothing can be recorded then, so the second person signs in beside the first. */
   'recover-cluster',
 ] as const;
-export type ChosenAct = (typeof CHOSEN_ACTS)[number];
+export type ChosenAct = (typeof APPROVABLE_ACTIONS)[number];
 
 /** The end of consent is guarded as long as anything is: one person alone could do all of it then. */
 export type GuardedAct = ChosenAct | 'end-consent';
@@ -36,10 +36,10 @@ interface Request {
 /** `acts`: those that the second person may do himself. */
 export function mayApprove({ act, about }: Request, acts: readonly string[]): boolean {
   const needed = act === 'end-consent' ? (about.acts ?? '').split(', ') : [act];
-  return needed.every((one) => acts.includes(one));
+  return needed.every((item) => acts.includes(item));
 }
 
-export const CONSENT_POLICY_STREAM = 'consent-policy';
+export const APPROVAL_POLICY_STREAM = 'consent-policy';
 
 export interface DemandConsent {
   readonly type: 'DemandConsent';
@@ -58,7 +58,7 @@ export interface ConsentDemanded {
 export type ConsentPolicyRefusal = 'no-second-person';
 
 /** State: the acts. */
-export const consentPolicyDecider: Decider<
+export const approvalPolicyDecider: Decider<
   DemandConsent,
   ConsentDemanded,
   readonly ChosenAct[],
@@ -74,7 +74,7 @@ function decide(
   command: DemandConsent,
   before: readonly ChosenAct[],
 ): Decision<ConsentDemanded, ConsentPolicyRefusal> {
-  const acts = CHOSEN_ACTS.filter((act) => command.acts.includes(act));
+  const acts = APPROVABLE_ACTIONS.filter((act) => command.acts.includes(act));
   if (acts.join() === before.join()) return accept();
   // Nobody could approve, and what is demanded could only be ended on the machine itself.
   if (acts.some((act) => !before.includes(act)) && command.persons < 2) return refuse('no-second-person');

@@ -13,7 +13,7 @@ import { type GuardedAct, mayApprove } from './approval-policy.ts';
 export const approvalStream = (approvalId: string): string => `approval/${approvalId}`;
 
 /** Someone who approves is there on a working day: asked on a Friday, it lasts until Monday evening. */
-export const REQUEST_LASTS_MS = 4 * DAY_MS;
+export const REQUEST_LIFETIME_MS = 4 * DAY_MS;
 
 interface RequestFacts {
   readonly approvalId: string;
@@ -70,7 +70,7 @@ function decide(command: ApprovalCommand, approval: Approval): Decision<Approval
   if (command.type === 'AskApproval') {
     if (approval.status !== 'absent') return refuse('already-exists');
     const { approvalId, act, about, digest, by, at } = command;
-    const until = at + REQUEST_LASTS_MS;
+    const until = at + REQUEST_LIFETIME_MS;
     return accept({ type: 'ApprovalAsked', approvalId, act, about, digest, by, until, at });
   }
   if (approval.status === 'absent') return refuse('unknown');

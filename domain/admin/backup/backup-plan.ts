@@ -79,7 +79,7 @@ export const placeOf = (target: BackupTarget): string =>
 // When a gateway makes its next backup, when its last one is too old, and which ones it removes.
 
 const SUNDAY_MS = 3 * DAY_MS; // The first one after 1970 began: weekly backups are made on Sundays.
-const AGAIN_MS = HOUR_MS; // After a failure: a store that was away for a moment costs no whole day.
+const RETRY_MS = HOUR_MS; // After a failure: a store that was away for a moment costs no whole day.
 const LATE_MS = 2 * HOUR_MS; // Time for a large backup, and for one more attempt.
 const AFTER_ERASURE_MS = 10 * 60_000; // Several erasures in a row lead to one backup.
 /** Whatever their age: a gateway that was off for months must not remove all that it has with its first new backup. */
@@ -107,7 +107,7 @@ export function nextBackupAt(
   if (triedAt === null || triedAt < redirectedAt) return redirectedAt;
   const everyMs = plan.everyHours * HOUR_MS;
   // Nothing is removed before a test has passed: a whole backup each hour would fill the target.
-  const againMs = Math.min(everyMs, AGAIN_MS * 2 ** Math.max(0, untested - 1));
+  const againMs = Math.min(everyMs, RETRY_MS * 2 ** Math.max(0, untested - 1));
   if (testedAt === null || testedAt < triedAt) return triedAt + againMs;
   const firstMs = SUNDAY_MS + plan.atHourUtc * HOUR_MS;
   const regular = firstMs + (Math.floor((testedAt - firstMs) / everyMs) + 1) * everyMs;

@@ -53,13 +53,13 @@ function decide(
   const { at } = command;
   if (command.type === 'RemoveAlarmChannel') {
     const { name } = command;
-    return channels.some((one) => one.name === name)
+    return channels.some((item) => item.name === name)
       ? accept({ type: 'AlarmChannelRemoved', name, at })
       : accept();
   }
   const { name, kind, target, least, sealed } = command.channel;
   const channel = { name, kind, target, least, sealed };
-  const known = channels.find((one) => one.name === name);
+  const known = channels.find((item) => item.name === name);
   if (known === undefined && channels.length >= CHANNELS_MAX) return refuse('too-many');
   if (known?.kind === kind && known.target === target && known.least === least && known.sealed === sealed)
     return accept();

@@ -90,76 +90,86 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
 export const hasFactor = ({ app, passkeys }: Pick<Credentials, 'app' | 'passkeys'>): boolean =>
   app !== null || passkeys.length > 0;
 
-function decide(command: CredentialsCommand, has: Credentials): Decision<CredentialsEvent, Refusal> {
+function decide(command: CredentialsCommand, credentials: Credentials): Decision<CredentialsEvent, Refusal> {
   const { at } = command;
-  const hasPasskey = (id: string): boolean => has.passkeys.some((one) => one.id === id);
+  const hasPasskey = (id: string): boolean => credentials.passkeys.some((item) => item.id === id);
   const firstCodes = ({ digests }: First): CredentialsEvent[] =>
-    hasFactor(has) ? [] : [{ type: 'OperatorRecoveryCodesMade', digests, at }];
+    hasFactor(credentials) ? [] : [{ type: 'OperatorRecoveryCodesMade', digests, at }];
   switch (command.type) {
     case 'AddApp': {
       const { secret, step, keeps } = command;
-      if (has.app !== null) return refuse('already-exists');
+      if (credentials.app !== null) return refuse('already-exists');
       return accept({ type: 'OperatorAppAdded', secret, step, keeps, at }, ...firstCodes(command));
     }
     case 'AddPasskey': {
       const { id, publicKey, name, origin } = command.passkey;
       if (hasPasskey(id)) return refuse('already-exists');
-      if (has.passkeys.length >= PASSKEYS_MAX) return refuse('too-many');
+      if (credentials.passkeys.length >= PASSKEYS_MAX) return refuse('too-many');
       const passkey = { id, publicKey, name, origin };
       const { keeps } = command;
       return accept({ type: 'OperatorPasskeyAdded', passkey, keeps, at }, ...firstCodes(command));
     }
     case 'MakeRecoveryCodes':
-      if (!hasFactor(has)) return refuse('unknown');
+      if (!hasFactor(credentials)) return refuse('unknown');
       return accept({ type: 'OperatorRecoveryCodesMade', digests: command.digests, at });
     case 'RemoveFactor': {
       const { factor, keeps } = command;
-      const isThere = factor === 'all' ? hasFactor(has) : factor === 'app' ? has.app : hasPasskey(factor);
-      return isThere ? accept({ type: 'OperatorFactorRemoved', factor, keeps, at }) : refuse('unknown');
+      const exists =
+        factor === 'all' ? hasFactor(credentials) : factor === 'app' ? credentials.app : hasPasskey(factor);
+      return exists ? accept({ type: 'OperatorFactorRemoved', factor, keeps, at }) : refuse('unknown');
     }
     case 'UseAppCode':
-      if (has.app?.secret !== command.secret) return refuse('unknown');
-      if (command.step <= has.app.usedStep) return refuse('used'); // RFC 6238 §5.2
+      if (credentials.app?.secret !== command.secret) return refuse('unknown');
+      if (command.step <= credentials.app.usedStep) return refuse('used'); // RFC 6238 §5.2
       return accept({ type: 'OperatorAppCodeUsed', step: command.step, at });
     case 'UseRecoveryCode':
-      if (!has.recovery.includes(command.digest)) return refuse('used');
+      if (!credentials.recovery.includes(command.digest)) return refuse('used');
       return accept({ type: 'OperatorRecoveryCodeUsed', digest: command.digest, at });
     case 'UsePasskey':
       if (!hasPasskey(command.id)) return refuse('unknown');
-      if (has.challenges.includes(command.challenge)) return refuse('used');
+      if (credentials.challenges.includes(command.challenge)) return refuse('used');
       return accept({ type: 'OperatorPasskeyUsed', id: command.id, challenge: command.challenge, at });
     case 'Bind': {
       const { identity } = command;
-      const isSame = identity?.issuer === has.identity?.issuer && identity?.subject === has.identity?.subject;
+      const isSame =
+        identity?.issuer === credentials.identity?.issuer &&
+        identity?.subject === credentials.identity?.subject;
       return isSame ? accept() : accept({ type: 'OperatorBound', identity, at });
     }
   }
 }
 
-function evolve(has: Credentials, event: CredentialsEvent): Credentials {
+function evolve(credentials: Credentials, event: CredentialsEvent): Credentials {
   const { at } = event;
-  const next = ({ keeps }: Keeps): Credentials => ({ ...has, generation: has.generation + 1, keeps });
+  const next = ({ keeps }: Keeps): Credentials => ({
+    ...credentials,
+    generation: credentials.generation + 1,
+    keeps,
+  });
   switch (event.type) {
     case 'OperatorAppAdded':
       return { ...next(event), app: { secret: event.secret, usedStep: event.step, at } };
     case 'OperatorPasskeyAdded':
-      return { ...next(event), passkeys: [...has.passkeys, { ...event.passkey, at }] };
+      return { ...next(event), passkeys: [...credentials.passkeys, { ...event.passkey, at }] };
     case 'OperatorRecoveryCodesMade':
-      return { ...has, recovery: event.digests };
+      return { ...credentials, recovery: event.digests };
     case 'OperatorFactorRemoved': {
       const stays = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
       const left = {
-        app: stays('app') ? has.app : null,
-        passkeys: has.passkeys.filter(({ id }) => stays(id)),
+        app: stays('app') ? credentials.app : null,
+        passkeys: credentials.passkeys.filter(({ id }) => stays(id)),
       };
-      return { ...next(event), ...left, recovery: hasFactor(left) ? has.recovery : [] };
+      return { ...next(event), ...left, recovery: hasFactor(left) ? credentials.recovery : [] };
     }
     case 'OperatorAppCodeUsed':
-      return { ...has, app: has.app && { ...has.app, usedStep: event.step } };
+      return { ...credentials, app: credentials.app && { ...credentials.app, usedStep: event.step } };
     case 'OperatorRecoveryCodeUsed':
-      return { ...has, recovery: has.recovery.filter((one) => one !== event.digest) };
+      return { ...credentials, recovery: credentials.recovery.filter((item) => item !== event.digest) };
     case 'OperatorPasskeyUsed':
-      return { ...has, challenges: [...has.challenges, event.challenge].slice(-CHALLENGES_KEPT) };
+      return {
+        ...credentials,
+        challenges: [...credentials.challenges, event.challenge].slice(-CHALLENGES_KEPT),
+      };
     case 'OperatorBound':
       return { ...next({ keeps: null }), identity: event.identity };
   }

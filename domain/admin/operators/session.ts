@@ -48,8 +48,8 @@ export const sessionDecider: Decider<SessionEvent, SessionEvent, Session | null,
 };
 
 function decide(fact: SessionEvent, session: Session | null): Decision<SessionEvent, never> {
-  const isNews = fact.type === 'OperatorSignedIn' ? session === null : session?.isEnded === false;
-  return isNews ? accept(fact) : accept();
+  const isNew = fact.type === 'OperatorSignedIn' ? session === null : session?.isEnded === false;
+  return isNew ? accept(fact) : accept();
 }
 
 function evolve(session: Session | null, event: SessionEvent): Session | null {

@@ -40,7 +40,7 @@ export const answersSchema = z.strictObject({
       insidePort: port,
       outsidePort: port,
     })
-    .refine((one) => one.insidePort !== one.outsidePort, 'two different ports')
+    .refine((item) => item.insidePort !== item.outsidePort, 'two different ports')
     .nullish(),
   nextHop: z
     .discriminatedUnion('kind', [

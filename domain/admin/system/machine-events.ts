@@ -8,7 +8,7 @@ import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 export const RUN_LEVELS = ['running', 'draining', 'stopped'] as const;
 export type RunLevel = (typeof RUN_LEVELS)[number];
 
-export type MachineAct =
+export type MachineAction =
   | { readonly type: 'RunLevelSet'; readonly level: RunLevel }
   | { readonly type: 'ProcessRestarted'; readonly process: string }
   /** `level` null: the usual one again. */
@@ -32,12 +32,12 @@ export type MachineAct =
   | { readonly type: 'NetworkChangeKept'; readonly trial: string }
   | { readonly type: 'NetworkChangeUndone'; readonly trial: string; readonly cause: string };
 
-type MachineEvent = MachineAct & { readonly at: Instant };
+type MachineEvent = MachineAction & { readonly at: Instant };
 
 export const machineStream = (node: string): string => `machine/${node}`;
 
 /** The command is the event: it has happened, and nothing is left to refuse. */
-export const machineActsDecider: Decider<MachineEvent, MachineEvent, null, never> = {
+export const machineEventsDecider: Decider<MachineEvent, MachineEvent, null, never> = {
   zero: null,
   decide: (act) => accept(act),
   evolve: () => null,

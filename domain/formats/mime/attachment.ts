@@ -2,7 +2,7 @@
  * Which parts of a mail are attachments to a person's eye, and what they are called.
  */
 
-import { withoutSteering } from '#domain/kernel/text/bidi.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { decodeEncodedWords } from './encoded-word.ts';
 import { firstValue } from './header.ts';
 import { parseParameterised } from './parameters.ts';
@@ -93,7 +93,7 @@ function readFileName(entity: MimeEntity): string {
     (disposition === null ? undefined : parseParameterised(disposition).parameters.get('filename')) ??
     entity.contentType.parameters.get('name') ??
     '';
-  return withoutSteering(decodeEncodedWords(given))
+  return stripBidiControls(decodeEncodedWords(given))
     .replace(/[\u0000-\u001f\u007f-\u009f]/g, '')
     .trim();
 }

@@ -2,7 +2,7 @@
  * Subject lines: decoded text, and the commands in braces that senders give in them.
  */
 
-import { withoutSteering } from '#domain/kernel/text/bidi.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { decodeEncodedWords, decodeLikeOthers } from './encoded-word.ts';
 import { firstValue, type Header } from './header.ts';
 
@@ -18,7 +18,7 @@ export function subjectForRules(header: Header): string {
 
 /** Text that fits into one line of a header field or a page, and turns nothing around that stands beside it there. */
 export function cleanLine(text: string): string {
-  return withoutSteering(text)
+  return stripBidiControls(text)
     .replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]+/g, ' ')
     .trim();
 }

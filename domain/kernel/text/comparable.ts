@@ -7,11 +7,11 @@
 
 const ODD = /[^\x20-\x7e]| {2}/;
 /** Soft hyphens, spaces and joiners of no width. */
-const UNSEEN = /[\u00ad\u200b-\u200d\u2060\ufeff]+/g;
+const INVISIBLE = /[\u00ad\u200b-\u200d\u2060\ufeff]+/g;
 
 export function comparable(text: string): string {
   if (!ODD.test(text)) return text.toLowerCase();
-  const seen = text.normalize('NFC').replace(UNSEEN, '').replace(/\s+/g, ' ');
+  const seen = text.normalize('NFC').replace(INVISIBLE, '').replace(/\s+/g, ' ');
   // Who asks for such a character alone does not ask for every text.
   return (seen === '' ? text : seen).toLowerCase();
 }

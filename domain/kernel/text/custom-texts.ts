@@ -11,12 +11,12 @@ export const prose = z
   .regex(/^[^\p{Cc}\u2028\u2029]*(?:\n[^\p{Cc}\u2028\u2029]*)*$/u, 'text without control characters');
 
 /** What stands in braces and is a word that `values` does not have stays as it is. */
-export const fillWords = (text: string, values: Readonly<Record<string, string>>): string =>
+export const fillPlaceholders = (text: string, values: Readonly<Record<string, string>>): string =>
   text.replace(/\{([a-z]+)\}/g, (written, word: string) =>
     Object.hasOwn(values, word) ? (values[word] as string) : written,
   );
 
 /** Words in braces, each once. */
-export const wordsIn = (text: string): string[] => [
+export const placeholdersIn = (text: string): string[] => [
   ...new Set(Array.from(text.matchAll(/\{([A-Za-z]+)\}/g), ([, word]) => word as string)),
 ];

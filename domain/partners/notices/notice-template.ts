@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { fillWords, prose, wordsIn } from '#domain/kernel/text/custom-texts.ts';
+import { fillPlaceholders, placeholdersIn, prose } from '#domain/kernel/text/custom-texts.ts';
 
 /** The template of domains that have none. */
 export const ALL_DOMAINS = '*';
@@ -74,12 +74,12 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
       const needed = NOTICE_PLACEHOLDERS[kind][0];
       const { subject, text } = template[language][kind];
       const unknown = (['subject', 'text'] as const).flatMap((field) =>
-        wordsIn(field === 'subject' ? subject : text)
+        placeholdersIn(field === 'subject' ? subject : text)
           // Lines of recipients are no subject.
           .filter((word) => !known.includes(word) || (field === 'subject' && word === needed))
           .map((word) => ({ language, kind, field, problem: 'unknown' as const, word })),
       );
-      const isMissing = text !== '' && !wordsIn(text).includes(needed);
+      const isMissing = text !== '' && !placeholdersIn(text).includes(needed);
       return isMissing
         ? [...unknown, { language, kind, field: 'text' as const, problem: 'missing' as const, word: needed }]
         : unknown;
@@ -94,8 +94,8 @@ export function applyCustomText(
   values: Readonly<Record<string, string>>,
 ): NoticeText {
   return {
-    subject: own?.subject ? fillWords(own.subject, values).trim() : builtIn.subject,
-    text: own?.text ? fillWords(own.text, values) : builtIn.text,
+    subject: own?.subject ? fillPlaceholders(own.subject, values).trim() : builtIn.subject,
+    text: own?.text ? fillPlaceholders(own.text, values) : builtIn.text,
   };
 }
 

@@ -4,7 +4,7 @@
  * Texts are filled in by replacing a few known words in braces, once; nothing in them is evaluated.
  */
 import { isolated } from '#domain/kernel/text/bidi.ts';
-import { fillWords } from '#domain/kernel/text/custom-texts.ts';
+import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 
 export type PdfLanguage = 'en' | 'de' | 'nl' | 'fr';
 export const PDF_LANGUAGES: readonly PdfLanguage[] = ['en', 'de', 'nl', 'fr'];
@@ -78,7 +78,7 @@ const weight = ({ mailDomain, language }: TemplateOverride): number =>
  * by itself, the names of `sender` already are.
  */
 export const fillText = (text: string, { sender, ...values }: TextValues): string =>
-  fillWords(text, {
+  fillPlaceholders(text, {
     sender,
     ...Object.fromEntries(Object.entries(values).map(([word, value]) => [word, isolated(value)])),
   });

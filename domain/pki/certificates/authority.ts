@@ -54,7 +54,7 @@ export type AuthorityCommand =
     }
   | {
       readonly type: 'RevokeSerials';
-      readonly serials: readonly EndingSerial[];
+      readonly serials: readonly SerialWithExpiry[];
       readonly reason: RevocationReason;
       readonly at: Instant;
     }
@@ -75,7 +75,7 @@ export type AuthorityEvent =
     }
   | {
       readonly type: 'SerialsRevoked';
-      readonly serials: readonly EndingSerial[];
+      readonly serials: readonly SerialWithExpiry[];
       readonly reason: RevocationReason;
       readonly at: Instant;
     }
@@ -86,7 +86,7 @@ export type AuthorityEvent =
 export type AuthorityRefusal = 'already-exists' | 'unknown' | 'crl-number-not-next' | 'key-is-here';
 
 /** A serial, hex, with the end of its certificate. */
-export type EndingSerial = Pick<RevokedSerial, 'serial' | 'notAfter'>;
+export type SerialWithExpiry = Pick<RevokedSerial, 'serial' | 'notAfter'>;
 
 /**
  * A list whole; or, where it is long, its signature and how many serials were revoked then: all else follows from the
@@ -169,13 +169,13 @@ export function nextCrlNumber(authority: Authority): number {
 }
 
 /** What a CRL of `thisUpdate` lists: a line stays until its certificate has ended. */
-export function linesOfCrl(authority: Authority, thisUpdate: Instant): readonly RevokedSerial[] {
+export function crlEntries(authority: Authority, thisUpdate: Instant): readonly RevokedSerial[] {
   if (authority.status === 'absent') return [];
   return revokedLines(authority.revoked).filter((line) => line.notAfter >= thisUpdate);
 }
 
 /** What the list that was issued last holds: later revocations are not on it. */
-export function linesOfIssued(authority: Authority): readonly RevokedSerial[] {
+export function issuedCrlEntries(authority: Authority): readonly RevokedSerial[] {
   if (authority.status === 'absent' || !authority.crl) return [];
   const { crl } = authority;
   const lines = revokedLines(authority.revoked).slice(
@@ -209,7 +209,7 @@ function evolve(authority: Authority, event: AuthorityEvent): Authority {
     case 'SerialsRevoked': {
       const { serials, reason, at: revokedAt } = event;
       const revoked = serials.reduce<RevokedList>(
-        (before, one) => ({ line: { ...one, reason, revokedAt }, before }),
+        (before, item) => ({ line: { ...item, reason, revokedAt }, before }),
         authority.revoked,
       );
       return { ...authority, revoked, crlIsDue: true };

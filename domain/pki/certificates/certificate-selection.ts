@@ -22,13 +22,13 @@ export interface Candidate {
   readonly usages: readonly string[];
 }
 
-type Unfit = 'not-yet-valid' | 'expired' | 'revoked' | 'distrusted' | 'wrong-usage' | 'not-trusted';
+type UnusableReason = 'not-yet-valid' | 'expired' | 'revoked' | 'distrusted' | 'wrong-usage' | 'not-trusted';
 
 export interface Choice<C extends Candidate> {
   readonly inUse: C | null;
   /** Good by themselves, but another key: for an operator to resolve. */
   readonly conflicts: readonly C[];
-  readonly unfit: readonly { readonly candidate: C; readonly why: Unfit }[];
+  readonly unfit: readonly { readonly candidate: C; readonly why: UnusableReason }[];
 }
 
 /**
@@ -42,9 +42,9 @@ export function chooseCandidate<C extends Candidate>(
   pathIsGood: (candidate: C) => boolean,
 ): Choice<C> {
   const fit: C[] = [];
-  const unfit: { candidate: C; why: Unfit }[] = [];
+  const unfit: { candidate: C; why: UnusableReason }[] = [];
   for (const candidate of candidates) {
-    const why = whyUnfit(candidate, usage, at, pathIsGood);
+    const why = unusableReason(candidate, usage, at, pathIsGood);
     if (why === null) fit.push(candidate);
     else unfit.push({ candidate, why });
   }
@@ -60,12 +60,12 @@ export function chooseCandidate<C extends Candidate>(
   return { inUse, conflicts, unfit };
 }
 
-function whyUnfit<C extends Candidate>(
+function unusableReason<C extends Candidate>(
   candidate: C,
   usage: 'sign' | 'encrypt',
   at: Instant,
   pathIsGood: (candidate: C) => boolean,
-): Unfit | null {
+): UnusableReason | null {
   if (candidate.revoked) return 'revoked';
   if (candidate.trust === 'distrusted') return 'distrusted';
   if (at < candidate.notBefore) return 'not-yet-valid';

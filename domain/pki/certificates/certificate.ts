@@ -117,7 +117,7 @@ export const isOnlyInDirectory = (known: { origin: CertificateOrigin; trust: Cer
   known.origin === 'directory' && known.trust !== 'trusted';
 
 /** Whether it is news when it comes with a mail or from a key server. A directory may have had a partner's before, as a contact. */
-export const isNews = (known: Certificate | null): boolean =>
+export const isNewCertificate = (known: Certificate | null): boolean =>
   known === null ||
   known.status === 'absent' ||
   (known.status === 'known' && known.origin === 'directory' && known.trust === 'by-path');
@@ -177,15 +177,15 @@ function decideImport(
   if (certificate.status !== 'absent') {
     // Trust is given by its own command.
     if (command.origin === 'operator') return refuse('already-known');
-    if (command.origin === 'directory' || !isNews(certificate)) return accept();
+    if (command.origin === 'directory' || !isNewCertificate(certificate)) return accept();
   }
   const facts = factsOf(command);
   const isCa = facts.usages.includes('ca');
   // An operator can say whom a certificate without an address is for.
   if (facts.addresses.length === 0 && !isCa && command.origin !== 'operator') return refuse('no-address');
-  const strangers = command.keyKnownFor.filter((address) => !facts.addresses.includes(address));
+  const otherOwners = command.keyKnownFor.filter((address) => !facts.addresses.includes(address));
   // One key for several owners: a mistake or an attack, unless we hold the private key and know.
-  if (!isCa && facts.keyId === null && strangers.length > 0) return refuse('key-of-another-owner');
+  if (!isCa && facts.keyId === null && otherOwners.length > 0) return refuse('key-of-another-owner');
   return accept({ type: 'CertificateImported', origin: command.origin, ...facts, at: command.at });
 }
 

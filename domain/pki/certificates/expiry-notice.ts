@@ -5,36 +5,41 @@
  */
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
 
-export const ENDING_NOTICE_STREAM = 'ending-notice';
+export const EXPIRY_NOTICE_STREAM = 'ending-notice';
 
-interface EndingThing {
+interface ExpiringItem {
   /** Id of the certificate or key, or the setting that names it. */
   readonly thing: string;
   /** The next one of the same name ends later: it is told, too. */
   readonly endsAt: Instant;
 }
 
-export interface TellEndings {
+export interface RecordExpiryNotices {
   readonly type: 'TellEndings';
-  readonly things: readonly EndingThing[];
+  readonly things: readonly ExpiringItem[];
   readonly at: Instant;
 }
 
-export interface EndingsTold {
+export interface ExpiryNoticesRecorded {
   readonly type: 'EndingsTold';
-  readonly things: readonly EndingThing[];
+  readonly things: readonly ExpiringItem[];
   readonly at: Instant;
 }
 
-const nameOf = ({ thing, endsAt }: EndingThing): string => `${thing} ${endsAt}`;
+const nameOf = ({ thing, endsAt }: ExpiringItem): string => `${thing} ${endsAt}`;
 
 /** State: what was told. */
-export const endingNoticeDecider: Decider<TellEndings, EndingsTold, ReadonlySet<string>, never> = {
+export const expiryNoticeDecider: Decider<
+  RecordExpiryNotices,
+  ExpiryNoticesRecorded,
+  ReadonlySet<string>,
+  never
+> = {
   zero: new Set(),
-  decide({ things, at }, told) {
-    const fresh = things.filter((one) => !told.has(nameOf(one)));
+  decide({ things, at }, notified) {
+    const fresh = things.filter((item) => !notified.has(nameOf(item)));
     return fresh.length === 0 ? accept() : accept({ type: 'EndingsTold', things: fresh, at });
   },
-  evolve: (told, { things }) => new Set([...told, ...things.map(nameOf)]),
+  evolve: (notified, { things }) => new Set([...notified, ...things.map(nameOf)]),
   schemas: { EndingsTold: 1 },
 };

@@ -75,7 +75,7 @@ function decide(
   issuers: ExternalIssuers,
 ): Decision<ExternalIssuerEvent, ExternalIssuerRefusal> {
   const { domain, at } = command;
-  const known = issuers.find((one) => one.domain === domain);
+  const known = issuers.find((item) => item.domain === domain);
   if (command.type === 'RemoveExternalIssuer') {
     return known ? accept({ type: 'ExternalIssuerRemoved', domain, at }) : refuse('unknown');
   }
@@ -109,6 +109,6 @@ function issuerOf({ domain, protocol, url, user, trust, account, identity }: Ext
 /** Who issues for this address; null: our own authority. */
 export function issuerOfAddress(issuers: ExternalIssuers, address: string): ExternalIssuer | null {
   const domain = address.slice(address.lastIndexOf('@') + 1).toLowerCase();
-  const of = (name: string) => issuers.find((one) => one.domain === name);
+  const of = (name: string) => issuers.find((item) => item.domain === name);
   return of(domain) ?? of(ALL_DOMAINS) ?? null;
 }

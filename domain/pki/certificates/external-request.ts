@@ -19,7 +19,7 @@ export interface RequestForKey {
 }
 
 /** When it may be asked again, and what to know then. */
-export interface Patience {
+export interface RetryState {
   readonly askAt: Instant;
   /** In words for operators why the issuer could not be asked; empty: it wants more time. */
   readonly why: string;
@@ -36,7 +36,7 @@ export type ExternalRequestCommand =
       readonly type: 'PutOffExternalRequest';
       readonly instead: string;
       readonly at: Instant;
-    } & Patience)
+    } & RetryState)
   | { readonly type: 'RefuseExternalRequest'; readonly why: string; readonly at: Instant }
   | {
       readonly type: 'AnswerExternalRequest';
@@ -48,7 +48,7 @@ export type ExternalRequestCommand =
 export type ExternalRequestEvent =
   | { readonly type: 'ExternalRequestErased'; readonly at: Instant }
   | ({ readonly type: 'ExternallyRequested'; readonly at: Instant } & RequestForKey)
-  | ({ readonly type: 'ExternalRequestPutOff'; readonly at: Instant } & Patience)
+  | ({ readonly type: 'ExternalRequestPutOff'; readonly at: Instant } & RetryState)
   | { readonly type: 'ExternalRequestRefused'; readonly why: string; readonly at: Instant }
   | {
       readonly type: 'ExternalRequestAnswered';
@@ -65,7 +65,7 @@ interface SentRequest extends RequestForKey {
 
 export type ExternalRequest =
   | { readonly status: 'none' }
-  | ({ readonly status: 'waiting'; readonly since: Instant } & SentRequest & Patience)
+  | ({ readonly status: 'waiting'; readonly since: Instant } & SentRequest & RetryState)
   | ({ readonly status: 'refused'; readonly why: string; readonly at: Instant } & SentRequest)
   | {
       readonly status: 'answered';

@@ -80,14 +80,14 @@ function decide(
       return accept({ type: 'AuthorityRequested', authorityId, keyId, request, at });
     }
     case 'DropAuthorityRequest':
-      if (!issuing.requests.some((one) => one.authorityId === authorityId)) return refuse('unknown');
+      if (!issuing.requests.some((item) => item.authorityId === authorityId)) return refuse('unknown');
       return accept({ type: 'AuthorityRequestDropped', authorityId, at });
   }
 }
 
 function evolve(issuing: IssuingAuthorities, event: IssuingEvent): IssuingAuthorities {
   const { authorityId } = event;
-  const others = issuing.requests.filter((one) => one.authorityId !== authorityId);
+  const others = issuing.requests.filter((item) => item.authorityId !== authorityId);
   switch (event.type) {
     case 'IssuingAuthorityChosen': {
       const { purpose } = event;

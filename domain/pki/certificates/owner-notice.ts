@@ -11,9 +11,9 @@ export const OWNER_NOTICE_STREAM = 'owner-notice';
 /** Days before the end. The first leaves time to order a certificate, the last is a reminder. */
 export const OWNER_STAGES = [30, 7] as const;
 
-const THINGS_MAX = 500; // In one event; the next look, an hour later, tells of more.
+const ITEMS_MAX = 500; // In one event; the next look, an hour later, tells of more.
 
-export interface OwnerThing {
+export interface OwnerItem {
   readonly owner: string;
   /** Id of the certificate or key. */
   readonly thing: string;
@@ -24,40 +24,40 @@ export interface OwnerThing {
 
 export type OwnerNoticeCommand =
   | { readonly type: 'ChooseOwnerNotices'; readonly wanted: boolean; readonly at: Instant }
-  | { readonly type: 'TellOwners'; readonly things: readonly OwnerThing[]; readonly at: Instant };
+  | { readonly type: 'TellOwners'; readonly things: readonly OwnerItem[]; readonly at: Instant };
 
 export type OwnerNoticeEvent =
   | { readonly type: 'OwnerNoticesChosen'; readonly wanted: boolean; readonly at: Instant }
-  | { readonly type: 'OwnersTold'; readonly things: readonly OwnerThing[]; readonly at: Instant };
+  | { readonly type: 'OwnersTold'; readonly things: readonly OwnerItem[]; readonly at: Instant };
 
 export interface OwnerNotices {
   readonly wanted: boolean;
-  readonly told: ReadonlySet<string>;
+  readonly notified: ReadonlySet<string>;
 }
 
-const nameOf = ({ owner, thing, days }: OwnerThing): string => `${owner} ${thing} ${days}`;
+const nameOf = ({ owner, thing, days }: OwnerItem): string => `${owner} ${thing} ${days}`;
 
 export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, OwnerNotices, never> = {
-  zero: { wanted: true, told: new Set() },
+  zero: { wanted: true, notified: new Set() },
   decide,
   evolve(state, event) {
     if (event.type === 'OwnerNoticesChosen') return { ...state, wanted: event.wanted };
-    return { ...state, told: new Set([...state.told, ...event.things.map(nameOf)]) };
+    return { ...state, notified: new Set([...state.notified, ...event.things.map(nameOf)]) };
   },
   schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 },
 };
 
 function decide(
   command: OwnerNoticeCommand,
-  { wanted, told }: OwnerNotices,
+  { wanted, notified }: OwnerNotices,
 ): Decision<OwnerNoticeEvent, never> {
   const { at } = command;
   if (command.type === 'ChooseOwnerNotices') {
     if (command.wanted === wanted) return accept();
     return accept({ type: 'OwnerNoticesChosen', wanted: command.wanted, at });
   }
-  const fresh = wanted ? command.things.filter((one) => !told.has(nameOf(one))) : [];
+  const fresh = wanted ? command.things.filter((item) => !notified.has(nameOf(item))) : [];
   return fresh.length === 0
     ? accept()
-    : accept({ type: 'OwnersTold', things: fresh.slice(0, THINGS_MAX), at });
+    : accept({ type: 'OwnersTold', things: fresh.slice(0, ITEMS_MAX), at });
 }

@@ -76,6 +76,6 @@ function evolve(before: TimeStampServers, event: TimeStampEvent): TimeStampServe
   }
   const { url, user, policy, trusted } = event;
   const server: TimeStampServer = { url, user, policy, trusted };
-  const at = servers.findIndex((one) => one.url === url);
+  const at = servers.findIndex((item) => item.url === url);
   return { version, servers: at < 0 ? [...servers, server] : servers.with(at, server) };
 }

@@ -12,19 +12,19 @@ export interface RecordedSecret {
   readonly ciphertext: Base64Url;
 }
 
-interface SealedOctets {
+interface SealedBytes {
   readonly v: 1;
   readonly subject: string;
   readonly nonce: Uint8Array;
   readonly ciphertext: Uint8Array;
 }
 
-export function recordSecret(secret: SealedOctets): RecordedSecret {
+export function recordSecret(secret: SealedBytes): RecordedSecret {
   const { v, subject, nonce, ciphertext } = secret;
   return { v, subject, nonce: toBase64Url(nonce), ciphertext: toBase64Url(ciphertext) };
 }
 
-export function secretOfRecord(record: RecordedSecret): SealedOctets {
+export function secretOfRecord(record: RecordedSecret): SealedBytes {
   const { v, subject, nonce, ciphertext } = record;
   return { v, subject, nonce: fromBase64Url(nonce), ciphertext: fromBase64Url(ciphertext) };
 }

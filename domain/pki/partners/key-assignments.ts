@@ -58,7 +58,7 @@ function decide(command: ReachCommand, reach: Reach): Decision<ReachEvent, Reach
     return mark === reach.mark ? accept() : accept({ type: 'TagMarkChosen', target, mark, at });
   }
   const { key } = command;
-  const isAssigned = reach.keys.some((one) => one.key === key);
+  const isAssigned = reach.keys.some((item) => item.key === key);
   if (command.type === 'AssignKey')
     return isAssigned ? accept() : accept({ type: 'KeyAssigned', target, key, at });
   return isAssigned ? accept({ type: 'KeyUnassigned', target, key, at }) : refuse('unknown');

@@ -132,7 +132,7 @@ export function sourcesFor(
   if (sources.length === 0 || matchesAny(never, address)) return [];
   return sources.filter(
     ({ kind, addresses }) =>
-      TECHNOLOGIES[kind].some((one) => methods.includes(one)) &&
+      TECHNOLOGIES[kind].some((item) => methods.includes(item)) &&
       (addresses.length === 0 || matchesAny(addresses, address)),
   );
 }

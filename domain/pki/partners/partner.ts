@@ -177,11 +177,11 @@ const sameCapability = (a: Capability, b: Capability): boolean =>
   a.oid === b.oid && a.parameters === b.parameters;
 
 function sameList(a: readonly Capability[], b: readonly Capability[]): boolean {
-  return a.length === b.length && a.every((one, at) => sameCapability(one, b[at] as Capability));
+  return a.length === b.length && a.every((item, at) => sameCapability(item, b[at] as Capability));
 }
 
 function common(before: readonly Capability[], now: readonly Capability[]): readonly Capability[] {
-  return before.filter((one) => now.some((other) => sameCapability(one, other)));
+  return before.filter((item) => now.some((other) => sameCapability(item, other)));
 }
 
 function evolve(partner: Partner, event: PartnerEvent): Partner {

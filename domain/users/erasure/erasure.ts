@@ -81,45 +81,45 @@ export type ErasureEvent =
   | ({ readonly type: 'ErasureBegun'; readonly at: Instant } & Findings)
   | AddressErased;
 
-export interface ErasureUnderWay extends Findings {
+export interface ErasureInProgress extends Findings {
   /** When something was last found. */
   readonly at: Instant;
 }
 
 /** State: null while none is under way. */
-export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureUnderWay | null, 'unknown'> = {
+export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProgress | null, 'unknown'> = {
   zero: null,
   decide,
   evolve(before, event) {
     if (event.type === 'AddressErased') return null;
     const { address, at } = event;
     // What was seen first knows most: a key that is erased is not found to be shared any more.
-    const later = event.remains.filter(({ kind }) => !before?.remains.some((one) => one.kind === kind));
+    const later = event.remains.filter(({ kind }) => !before?.remains.some((item) => item.kind === kind));
     const remains = [...(before?.remains ?? []), ...later];
     return { address, at, remains, goes: together(before?.goes ?? {}, event.goes) };
   },
   schemas: { ErasureBegun: 1, AddressErased: 1 },
 };
 
-function decide(command: ErasureCommand, state: ErasureUnderWay | null): Decision<ErasureEvent, 'unknown'> {
+function decide(command: ErasureCommand, state: ErasureInProgress | null): Decision<ErasureEvent, 'unknown'> {
   const { at } = command;
   if (command.type === 'EndErasure') {
     if (state === null) return accept();
     return accept({ type: 'AddressErased', address: state.address, statement: command.statement, at });
   }
   const { address, goes, remains } = command;
-  if (state === null && !isWorthErasing(command)) return refuse('unknown');
+  if (state === null && !hasErasableData(command)) return refuse('unknown');
   if (state !== null && countsOf(goes).length === 0) return accept();
   return accept({ type: 'ErasureBegun', address, goes, remains, at });
 }
 
 /** A key that serves two addresses goes with the second, so the first must be erasable even if it has nothing else. */
-export const isWorthErasing = ({ goes, remains }: Omit<Findings, 'address'>): boolean =>
+export const hasErasableData = ({ goes, remains }: Omit<Findings, 'address'>): boolean =>
   countsOf(goes).length > 0 || remains.some(({ kind }) => kind === 'shared-key');
 
-function together(one: Erasable, other: Erasable): Erasable {
+function together(item: Erasable, other: Erasable): Erasable {
   const all = ERASED_KINDS.map(
-    (kind) => [kind, [...new Set([...(one[kind] ?? []), ...(other[kind] ?? [])])]] as const,
+    (kind) => [kind, [...new Set([...(item[kind] ?? []), ...(other[kind] ?? [])])]] as const,
   );
   return Object.fromEntries(all.filter(([, ids]) => ids.length > 0));
 }

@@ -1,7 +1,7 @@
 /** What an erasure takes, leaves and causes, in words: for the command line, and for the statement that is signed. */
 import type { ErasedKind, Remaining, RemainingKind } from './erasure.ts';
 
-const GOES: Readonly<Record<ErasedKind, string>> = {
+const ERASED_TEXTS: Readonly<Record<ErasedKind, string>> = {
   seat: 'the seat, with the name',
   request: 'the request for a certificate to another authority',
   deputy: 'appointments of or as a deputy',
@@ -17,7 +17,7 @@ const GOES: Readonly<Record<ErasedKind, string>> = {
   'data-key': 'data keys, without which the secrets in the log cannot be decrypted',
 };
 
-const REMAINS: Readonly<Record<RemainingKind, (count: number, names: string) => string>> = {
+const REMAINING_TEXTS: Readonly<Record<RemainingKind, (count: number, names: string) => string>> = {
   log: () =>
     'The log keeps its events, and this statement. The address, names, certificates, public keys, rows of lists and reasons stay readable there, in its snapshots and in its exports.',
   backups: () =>
@@ -65,11 +65,11 @@ export const CONSEQUENCES: Readonly<Record<Consequence, string>> = {
     'Nobody can look up the passwords of old PDFs or read the mailbox. The next mail makes new ones.',
 };
 
-export const goesLine = ({ kind, count }: { readonly kind: ErasedKind; readonly count: number }): string =>
-  `${GOES[kind]}: ${count}`;
+export const erasedLine = ({ kind, count }: { readonly kind: ErasedKind; readonly count: number }): string =>
+  `${ERASED_TEXTS[kind]}: ${count}`;
 
 export const remainsLine = ({ kind, count, names }: Remaining): string =>
-  REMAINS[kind](count, names.join(', '));
+  REMAINING_TEXTS[kind](count, names.join(', '));
 
 export function statementOf(
   goes: readonly { readonly kind: ErasedKind; readonly count: number }[],
@@ -80,8 +80,8 @@ export function statementOf(
   const keys = goes.filter(({ kind }) => kind === 'data-key');
   const others = goes.filter(({ kind }) => kind !== 'data-key');
   return [
-    ...listed('Deleted from the disk of this gateway:', keys.map(goesLine)),
-    ...listed('Taken out of use, and out of all lists:', others.map(goesLine)),
+    ...listed('Deleted from the disk of this gateway:', keys.map(erasedLine)),
+    ...listed('Taken out of use, and out of all lists:', others.map(erasedLine)),
     ...listed('What remains:', remains.map(remainsLine)),
   ];
 }

@@ -14,7 +14,12 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { appendSurely, type CommandMeta, draftOf, isLogAway } from '#node/storage/ledger/execute.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  draftOf,
+  isLogUnavailable,
+} from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const TIMEOUT_MS = 3000; // Somebody waits for the answer; a cluster that elects takes longer.
@@ -33,7 +38,7 @@ interface PendingDisclosure {
 /** The same request is recorded once. */
 function append({ ledger }: DisclosurePorts, { disclosure, meta }: PendingDisclosure): Promise<void> {
   const draft = draftOf(disclosureDecider, disclosureStream(disclosure.what), disclosure, meta, 0);
-  return appendSurely(ledger, [draft], 'any');
+  return appendWithRetry(ledger, [draft], 'any');
 }
 
 /** False: not now, or not for sure. */
@@ -45,7 +50,7 @@ async function tryAppend(ports: DisclosurePorts, pending: PendingDisclosure): Pr
     await append(ports, pending);
     return true;
   } catch (error) {
-    if (isLogAway(error)) return false;
+    if (isLogUnavailable(error)) return false;
     throw error;
   }
 }

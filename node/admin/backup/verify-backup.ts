@@ -10,7 +10,7 @@ import type { Manifest } from '#node/admin/backup/format/manifest.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { ClusterKey } from '#node/pki/keys/process/cluster-key.ts';
-import { OpenedKeys } from '#node/pki/keys/process/key-cache.ts';
+import { KeyCache } from '#node/pki/keys/process/key-cache.ts';
 import { loadNodeKey, nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
 import { TokenKeys } from '#node/pki/keys/process/token-keys.ts';
 import { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
@@ -62,7 +62,7 @@ async function useKey(layout: Layout, log: LevelEventLog, node: string): Promise
   const holder = { vault: log.vault, node, nodeKey: loadNodeKey(layout.keys), tokens: NO_MODULE };
   const clusterKey = await ClusterKey.load(holder, false);
   if (clusterKey.home === 'token') return 'in-hsm';
-  const keys = new OpenedKeys(logAsLedger(log), new VaultKeys(log.vault, clusterKey));
+  const keys = new KeyCache(logAsLedger(log), new VaultKeys(log.vault, clusterKey));
   let found: BackupProof['key'] = 'none';
   for await (const { stream, version } of log.read(1n)) {
     if (version !== 1 || !stream.startsWith(keyStream(''))) continue;

@@ -1,7 +1,7 @@
 /** `sealgate approvals …`: what waits for the consent of a second operator, and for what it is demanded. */
-import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
-import type { ApprovalRow, ConsentPolicy } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { type Command, needed, table, timeText, UsageError } from './command.ts';
+import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
+import { UsageError, needed, table, timeText, type Command } from './command.ts';
+import { type ApprovalRow, type ConsentPolicy } from '#node/admin/features/access/approvals/approvals-service.ts';
 
 const SHORT_ID_CHARS = 8;
 
@@ -54,7 +54,7 @@ export const approvalsDecide = {
 
 export const approvalsDemand: Command = {
   usage: 'approvals demand ACTS|none --reason TEXT',
-  does: `for what two persons have to agree; ACTS: ${CHOSEN_ACTS.join(', ')}`,
+  does: `for what two persons have to agree; ACTS: ${APPROVABLE_ACTIONS.join(', ')}`,
   options: ['reason'],
   async run(context) {
     const [acts] = context.words;

@@ -1,6 +1,6 @@
 /** `sealgate config check`: a `sealgate.yaml` before a gateway is started with it. Nothing else is opened. */
 import { existsSync, statSync } from 'node:fs';
-import { givenCertificate, TLS_PARTS } from '#node/pki/tls/listener-certificate.ts';
+import { configuredCertificate, TLS_PARTS } from '#node/pki/tls/listener-certificate.ts';
 import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { pathsIn } from '#node/platform/config/settings-files.ts';
@@ -66,7 +66,7 @@ export const configCheck: Command = {
   async run({ settings, layout, print }) {
     if (settings.file === undefined && isClosedToUser(SETTINGS_FILE)) throw noGateway(layout);
     const { file = '', ignored = [], warnings = [] } = settings;
-    for (const part of TLS_PARTS) givenCertificate(settings, part);
+    for (const part of TLS_PARTS) configuredCertificate(settings, part);
     const lines = [
       ...ignored.map(({ place, problem }) => `${place}: ${problem}`),
       ...settings.send.routes.flatMap(passwordProblem),

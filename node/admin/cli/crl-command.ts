@@ -4,8 +4,8 @@ import { basename, join } from 'node:path';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
 import {
-  certificateAddress,
-  listOf,
+  caCertificateUrl,
+  latestCrl,
   type OwnAuthority,
   readAuthority,
   readIssuing,
@@ -34,7 +34,7 @@ export const certsCrl: Command = {
 function writeList({ print }: CommandContext, { state, facts }: OwnAuthority, out: string): boolean {
   const { crl } = state;
   if (!crl) throw new CommandFailed('No revocation list was issued yet.');
-  writeFileSync(out, listOf(state) ?? new Uint8Array());
+  writeFileSync(out, latestCrl(state) ?? new Uint8Array());
   const { number, nextUpdate } = crl;
   print({ out, number, nextUpdateMs: nextUpdate, url: facts.crlUrl }, [
     `number ${number}, good until ${timeText(nextUpdate)}, written to ${out}`,
@@ -52,9 +52,9 @@ function writeAll({ print }: CommandContext, authorities: readonly OwnAuthority[
     written.push({ file, url, untilMs });
   };
   for (const { facts, state } of authorities) {
-    const list = listOf(state);
+    const list = latestCrl(state);
     if (list && state.crl) write(facts.crlUrl, list, state.crl.nextUpdate);
-    write(certificateAddress(facts.crlUrl), fromBase64Url(facts.der), facts.notAfter);
+    write(caCertificateUrl(facts.crlUrl), fromBase64Url(facts.der), facts.notAfter);
   }
   const rows = written.map(({ file, url, untilMs }) => [file, url, timeText(untilMs)]);
   print(written, table(['file', 'address in certificates', 'good until'], rows));

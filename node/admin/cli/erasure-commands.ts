@@ -1,6 +1,6 @@
 /** `sealgate people erase …`: what is held about an address, its erasure, and the proof. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { CONSEQUENCES, goesLine, remainsLine } from '#domain/users/erasure/statement.ts';
+import { CONSEQUENCES, erasedLine, remainsLine } from '#domain/users/erasure/statement.ts';
 import { type ProvenErasure, readErasureProof } from '#node/admin/audit/erasure-proof.ts';
 import type { ErasurePreview, ErasureRow } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { signerLines } from './audit-commands.ts';
@@ -38,7 +38,7 @@ function previewLines({
     ];
   }
   return [
-    ...listed('What goes:', goes.map(goesLine)),
+    ...listed('What goes:', goes.map(erasedLine)),
     ...listed(
       'What follows:',
       follows.map((one) => CONSEQUENCES[one]),

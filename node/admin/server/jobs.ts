@@ -13,7 +13,7 @@ import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync
 import { finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ServerDeps } from './services.ts';
 
@@ -22,7 +22,7 @@ const PROMPTLY = { intervalMs: 2 * SECOND_MS, runAtStart: true, detached: true }
 
 export function adminJobs(deps: ServerDeps, upgrades: Pick<Upgrades, 'look'>): Job[] {
   const { ledger, keys, models, validate, nowMs, cluster, settings } = deps;
-  const judge = certificateJudge(models, validate, nowMs);
+  const judge = certificateValidator(models, validate, nowMs);
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   const leader = (job: string) => () => cluster.leads(job);
   return [

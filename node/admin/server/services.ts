@@ -5,98 +5,91 @@
  * one must therefore start no timer, open nothing and write nothing: background work belongs in jobs.ts.
  */
 
-import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
+import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { applianceKeeper, networkAlarms, networkService } from '#node/admin/features/system/network/network-service.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { breakGlassAlarms } from '#node/admin/features/access/operators/break-glass.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
-import type { SessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
-import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
-import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
-import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
-import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
-import {
-  checkpointStampAlarms,
-  checkpointStampsService,
-} from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
+import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
 import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
-import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
-import { pastService } from '#node/admin/features/audit/log/past-service.ts';
-import type { PastService } from '#node/admin/features/audit/log/past-types.ts';
-import { logExportService } from '#node/admin/features/audit/log-export/log-download.ts';
+import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import { backupAlarms } from '#node/admin/features/system/backup/backup-alarms.ts';
+import { backupService } from '#node/admin/features/system/backup/backup-service.ts';
+import { breakGlassAlarms } from '#node/admin/features/access/operators/break-glass.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alarms.ts';
+import { checkpointStampAlarms, checkpointStampsService } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import { cloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
 import { cloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
 import { cloudTests } from '#node/admin/features/mail/cloud/cloud-tests.ts';
-import { connectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import { mailboxService } from '#node/admin/features/mail/demo/mailbox-service.ts';
-import { devicesService } from '#node/admin/features/mail/devices/devices-service.ts';
-import { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
 import { clusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { gatewayQuerier } from '#node/admin/features/mail/messages/query-gateways.ts';
-import { guardedRelease } from '#node/admin/features/mail/queue/guarded-release.ts';
-import { type DigestService, digestService } from '#node/admin/features/mail/queue/quarantine-digest.ts';
-import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
-import { tlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
-import type { AlarmWatch } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
-import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
-import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alarms.ts';
-import { statusService } from '#node/admin/features/monitoring/status/status-service.ts';
-import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
-import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
-import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
-import { issuanceService } from '#node/admin/features/pki/authorities/issuance-service.ts';
-import { issuersService } from '#node/admin/features/pki/authorities/issuers-service.ts';
-import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
-import { hsmKeysService } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
-import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
-import { keySearchService } from '#node/admin/features/pki/key-search/key-search-service.ts';
-import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
-import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
+import { connectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { decisionsService } from '#node/admin/features/policy/decisions/decisions-service.ts';
-import { noticesService } from '#node/admin/features/policy/notices/notices-service.ts';
-import type { recordReader } from '#node/admin/features/policy/records/record-reader.ts';
+import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
+import { devicesService } from '#node/admin/features/mail/devices/devices-service.ts';
+import { digestService, type DigestService } from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
+import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
+import { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { dryRunLookups } from '#node/admin/features/policy/rules/dry-run-lookups.ts';
 import { dryRuns } from '#node/admin/features/policy/rules/dry-runs.ts';
+import { erasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
+import { guardedRelease } from '#node/admin/features/mail/queue/guarded-release.ts';
+import { hsmKeysService } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
+import { installerAt } from '#node/host/upgrade/installer.ts';
+import { issuanceService } from '#node/admin/features/pki/authorities/issuance-service.ts';
+import { issuersService } from '#node/admin/features/pki/authorities/issuers-service.ts';
+import { keySearchService } from '#node/admin/features/pki/key-search/key-search-service.ts';
+import { logExportService } from '#node/admin/features/audit/log-export/log-download.ts';
+import { mailboxService } from '#node/admin/features/mail/demo/mailbox-service.ts';
+import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
+import { noticesService } from '#node/admin/features/policy/notices/notices-service.ts';
+import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
+import { pastService } from '#node/admin/features/audit/log/past-service.ts';
+import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { policyService } from '#node/admin/features/policy/rules/policy-service.ts';
-import { backupAlarms } from '#node/admin/features/system/backup/backup-alarms.ts';
-import type { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
-import { backupService } from '#node/admin/features/system/backup/backup-service.ts';
-import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
-import { systemAlarms } from '#node/admin/features/system/host/system-alarms.ts';
-import { systemService } from '#node/admin/features/system/host/system-service.ts';
-import {
-  applianceKeeper,
-  networkAlarms,
-  networkService,
-} from '#node/admin/features/system/network/network-service.ts';
+import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import { renewalAlarms } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
+import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
+import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
 import { serverCertificatesService } from '#node/admin/features/system/server-certificates/server-certificates-service.ts';
 import { settingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
 import { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
 import { setupService } from '#node/admin/features/system/setup/setup-service.ts';
+import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
+import { statusService } from '#node/admin/features/monitoring/status/status-service.ts';
+import { systemAlarms } from '#node/admin/features/system/host/system-alarms.ts';
+import { systemService } from '#node/admin/features/system/host/system-service.ts';
+import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
+import { tlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
+import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
+import { type AccessRules } from './api/access-rules.ts';
+import { type AdminServices } from '#node/admin/server/api/context.ts';
+import { type AlarmSources } from '#node/admin/server/api/alarm-source.ts';
+import { type AlarmWatch } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
+import { type BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
+import { type PastService } from '#node/admin/features/audit/log/past-types.ts';
+import { type QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { type SessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
+import { type clusterClient } from '#node/cluster/administration/client.ts';
+import { type fetchClient } from '#node/platform/fetch/client.ts';
+import { type gatewayQuerier } from '#node/admin/features/mail/messages/query-gateways.ts';
+import { type openJournal } from '#node/storage/trace/journal.ts';
+import { type othersClient } from '#node/cluster/peer/others-client.ts';
+import { type readings } from '#node/admin/features/users/directory-sync/readings.ts';
+import { type recordReader } from '#node/admin/features/policy/records/record-reader.ts';
+import { type validateClient } from '#node/pki/revocation/client.ts';
 import { upgradeAlarms } from '#node/admin/features/system/upgrade/upgrade-alarms.ts';
 import { upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
-import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
-import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { readings } from '#node/admin/features/users/directory-sync/readings.ts';
-import { erasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
-import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import type { AlarmSources } from '#node/admin/server/api/alarm-source.ts';
-import type { AdminServices } from '#node/admin/server/api/context.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
-import type { clusterClient } from '#node/cluster/administration/client.ts';
-import type { othersClient } from '#node/cluster/peer/others-client.ts';
-import { installerAt } from '#node/host/upgrade/installer.ts';
-import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import type { validateClient } from '#node/pki/revocation/client.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
-import type { fetchClient } from '#node/platform/fetch/client.ts';
-import type { openJournal } from '#node/storage/trace/journal.ts';
-import type { AccessRules } from './api/access-rules.ts';
+import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 
 declare module './api/context.ts' {
   interface AdminServices extends FeatureServices {}
@@ -141,7 +134,7 @@ function buildServices(deps: ServerDeps, access: AccessRules, past: PastService)
 
 function featureServices(deps: ServerDeps, access: AccessRules, past: PastService) {
   const { settings, ledger, keys, models, nowMs, fetch, validate, askTraces, queue } = deps;
-  const judge = certificateJudge(models, validate, nowMs);
+  const judge = certificateValidator(models, validate, nowMs);
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
   const people = askedPeople({ models, fetch, keys, nowMs });
   const trials = dryRuns(dryRunLookups(deps, judge, people), settings.hostname, nowMs);

@@ -3,7 +3,13 @@
 import type { IpcStream } from '#node/platform/ipc/client.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import { LEDGER_WAIT_MS, pause, RETRY_MAX_MS, RETRY_MIN_MS, repeated } from '#node/storage/ledger/client.ts';
+import {
+  LEDGER_WAIT_MS,
+  pause,
+  RETRY_MAX_MS,
+  RETRY_MIN_MS,
+  retryWhileDisconnected,
+} from '#node/storage/ledger/client.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { ClusterAdministration, ClusterCalls } from './port.ts';
 
@@ -16,7 +22,7 @@ export function clusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_M
   const closed = new AbortController();
 
   function call<M extends keyof ClusterCalls, T>(method: M, params: ClusterCalls[M]): Promise<T> {
-    return repeated(() => ipc.call<T>(method, params), waitMs, closed.signal);
+    return retryWhileDisconnected(() => ipc.call<T>(method, params), waitMs, closed.signal);
   }
 
   async function follow(on: (view: ClusterView) => void, stop: AbortSignal): Promise<void> {

@@ -1,5 +1,5 @@
 /** What `web` of this gateway asks its `peer` process to do with the others: names and parameters in one place. */
-import type { AskGateways } from '#node/pki/keys/forwarding-port.ts';
+import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
 
 /** A question to another gateway about traces: a page that is read must not wait long for one that is gone. */
 export const PEER_QUERY_TIMEOUT_MS = 3000;
@@ -17,5 +17,5 @@ export interface OthersCalls {
   /** Gives the messages of that gateway that have no copy; null when it did not answer. */
   uncopied: { node: string };
   /** Of `keys`. Rejects with KeysError (node/pki/keys/forwarding-port.ts). */
-  residentKey: AskGateways;
+  residentKey: ForwardRequest;
 }

@@ -7,7 +7,7 @@
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
-import { type AskGateways, answerMs, type ResidentAnswer } from '#node/pki/keys/forwarding-port.ts';
+import { type ForwardRequest, type HsmResult, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
@@ -37,7 +37,7 @@ export function residentKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): Re
           const bytes = await wholeBody(body, BODY_BYTES_MAX);
           const operation = bytes && messageIn(bytes);
           if (!operation) return { status: 400 };
-          const response = await keys.call<ResidentAnswer>('operateFor', { gateway: from, operation });
+          const response = await keys.call<HsmResult>('operateFor', { gateway: from, operation });
           return { status: 200, body: encodeFrame({ answer: response }) };
         } catch (error) {
           const { code, message } = error as Error & { readonly code?: string };
@@ -69,9 +69,9 @@ export function gatewaysToAsk(
 export async function askResidentKey(
   client: Pick<PeerClient, 'request'>,
   members: readonly string[],
-  { gateways, operation }: AskGateways,
-): Promise<ResidentAnswer> {
-  const untilMs = performance.now() + answerMs(operation);
+  { gateways, operation }: ForwardRequest,
+): Promise<HsmResult> {
+  const untilMs = performance.now() + operationTimeoutMs(operation);
   const request = gateways === null ? members : members.filter((node) => gateways.includes(node));
   const body = encodeFrame(operation);
   const reasons: string[] = [];
@@ -81,7 +81,7 @@ export async function askResidentKey(
     const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (request.length - index)));
     try {
       const response = await client.request(node, { method: 'POST', path: '/resident-key', body, timeoutMs });
-      if (response.status === 200) return (messageIn(response.body) as { answer: ResidentAnswer }).answer;
+      if (response.status === 200) return (messageIn(response.body) as { answer: HsmResult }).answer;
       const { code, message } = response.status === 409 ? JSON.parse(response.body.toString('utf8')) : {};
       if (code === 'wrong-key-type') lacking += 1;
       if (code === 'malformed' || lacking === request.length) throw new KeysError(code, message);

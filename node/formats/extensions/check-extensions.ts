@@ -11,7 +11,7 @@ const TRIAL = fileURLToPath(new URL('./trial.ts', import.meta.url));
 const TRIAL_MS = 20_000;
 
 /** Throws SettingsError, which names the line. */
-export function tryExtensions(settings: Settings): void {
+export function checkExtensions(settings: Settings): void {
   for (const [i, extension] of settings.extensions.entries()) {
     const access = { read: [extension.file], write: [], folders: [], present: [] };
     const words = [...permissionArguments(settings, access), TRIAL, JSON.stringify([extension])];

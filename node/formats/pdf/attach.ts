@@ -121,15 +121,15 @@ export function attachedFiles(
   labels: PdfLabels,
 ): AttachedFile[] {
   const { octets, entity } = request;
-  const known = new Set(content.attachments.map((one) => one.entity));
+  const known = new Set(content.attachments.map((item) => item.entity));
   const unseen = [...content.pictures.values()].filter(
-    (one) => !known.has(one) && !body.shownPictures.has(one),
+    (item) => !known.has(item) && !body.shownPictures.has(item),
   );
   const files = [
-    ...content.attachments.map((one) =>
-      fileOfPart(octets, one.entity, one.name || subjectAsName(one.entity), labels.attachments),
+    ...content.attachments.map((item) =>
+      fileOfPart(octets, item.entity, item.name || subjectAsName(item.entity), labels.attachments),
     ),
-    ...unseen.map((one) => fileOfPart(octets, one, fileNameOf(one), labels.picture)),
+    ...unseen.map((item) => fileOfPart(octets, item, fileNameOf(item), labels.picture)),
     ...textFiles(request, body.cutTexts, labels),
   ];
   if (request.attachOriginal || (content.texts.length === 0 && files.length === 0)) {
@@ -154,7 +154,7 @@ export const textFiles = (
   { octets }: Pick<PdfRequest, 'octets'>,
   texts: readonly MimeEntity[],
   labels: PdfLabels,
-): AttachedFile[] => texts.map((one) => fileOfPart(octets, one, '', labels.subject));
+): AttachedFile[] => texts.map((item) => fileOfPart(octets, item, '', labels.subject));
 
 export function namesOf(files: readonly AttachedFile[], { language }: PdfRequest): string {
   const shown = files

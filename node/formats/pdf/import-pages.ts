@@ -26,7 +26,7 @@ const TAGS: ReadonlySet<string> = new Set<Tag>([
 /** Lines of tables reach this far over their place, in points. */
 const EDGE = 1.5;
 
-export interface ForeignPlace {
+export interface ImportPlacement {
   readonly document: PdfDocument;
   readonly file: PdfFile;
   readonly format: PageFormat;
@@ -38,7 +38,7 @@ export interface ForeignPlace {
 }
 
 /** False when some were left out. */
-export function placeForeign(foreign: ForeignPages, place: ForeignPlace): boolean {
+export function importPages(foreign: ForeignPages, place: ImportPlacement): boolean {
   const { document, format, node, scale, firstY } = place;
   const refs = writeObjects(foreign, place.file);
   const room = Math.max(1, PAGES_MAX - document.flow.painters.length);
@@ -56,7 +56,7 @@ export function placeForeign(foreign: ForeignPages, place: ForeignPlace): boolea
     });
     forms.push({ ...form, page: painter.page });
   }
-  for (const one of foreign.structure) addNode(node, one, forms);
+  for (const item of foreign.structure) addNode(node, item, forms);
   return foreign.pages.length <= room;
 }
 

@@ -19,15 +19,15 @@ export function invitationRows(text: string, language: PdfLanguage, labels: PdfL
     const calendar = new ICAL.Component(ICAL.parse(text) as string | unknown[]);
     const event = calendar.getFirstSubcomponent('vevent');
     if (event === null) return [];
-    const said = (key: string): string => lineOf(event.getFirstPropertyValue(key));
+    const declared = (key: string): string => lineOf(event.getFirstPropertyValue(key));
     const isCancelled =
       /^cancel/i.test(lineOf(calendar.getFirstPropertyValue('method'))) ||
-      /^cancelled$/i.test(said('status'));
+      /^cancelled$/i.test(declared('status'));
     const organizer = event.getFirstProperty('organizer');
     const rows: [string, string][] = [
-      [labels.event, isCancelled ? `${labels.cancelled}: ${said('summary')}` : said('summary')],
+      [labels.event, isCancelled ? `${labels.cancelled}: ${declared('summary')}` : declared('summary')],
       [labels.when, timesOf(event, language) + (event.hasProperty('rrule') ? `\n${labels.repeats}` : '')],
-      [labels.where, said('location')],
+      [labels.where, declared('location')],
       [
         labels.from,
         lineOf(organizer?.getParameter('cn')) || lineOf(organizer?.getFirstValue()).replace(/^mailto:/i, ''),

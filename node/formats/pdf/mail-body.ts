@@ -84,18 +84,18 @@ const PALE: Colour = [0.95, 0.96, 0.98];
 /** Pictures that are attached as well are in the file twice; many mail servers take 25 MB. */
 const SHOWN_FILES_OCTETS_MAX = 10_000_000;
 
-export interface BodyLook {
+export interface BodyStyle {
   readonly labels: PdfLabels;
   readonly language: PdfLanguage;
   readonly width: number;
   readonly height: number;
 }
 
-export function mailBody(octets: Octets, content: MailContent, look: BodyLook): MailBody {
-  const writer = new BodyWriter(octets, look);
+export function mailBody(octets: Octets, content: MailContent, bodyStyle: BodyStyle): MailBody {
+  const writer = new BodyWriter(octets, bodyStyle);
   const blocks = writer.blocksOf(content);
   return {
-    blocks: [...blocks, ...linkList(writer.links.targets, look.labels)],
+    blocks: [...blocks, ...linkList(writer.links.targets, bodyStyle.labels)],
     shownPictures: writer.pictures.shown,
     cutTexts: writer.cutTexts,
   };
@@ -106,12 +106,12 @@ class BodyWriter {
   readonly pictures: MailPictures;
   readonly cutTexts: MimeEntity[] = [];
   readonly #octets: Octets;
-  readonly #look: BodyLook;
+  readonly #style: BodyStyle;
   #fileOctets = 0;
 
-  constructor(octets: Octets, look: BodyLook) {
+  constructor(octets: Octets, bodyStyle: BodyStyle) {
     this.#octets = octets;
-    this.#look = look;
+    this.#style = bodyStyle;
     this.pictures = new MailPictures(octets);
   }
 
@@ -130,7 +130,7 @@ class BodyWriter {
     const { text, isCut } = textOf(this.#octets, entity);
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
-      const { labels, width, height } = this.#look;
+      const { labels, width, height } = this.#style;
       const made = htmlBlocks(text, {
         ...{ width, height, links: this.links, pictureNotShown: labels.pictureNotShown },
         picture: (source) => this.pictures.find(source, content.pictures),
@@ -158,7 +158,7 @@ class BodyWriter {
   }
 
   #invitation(entity: MimeEntity): Block[] {
-    const { language, labels } = this.#look;
+    const { language, labels } = this.#style;
     const rows = invitationRows(textOf(this.#octets, entity).text, language, labels);
     if (rows.length === 0) return [];
     const style = { ...PLAIN_BOX, padding: ALL_SIDES(8), background: PALE };
@@ -170,7 +170,7 @@ class BodyWriter {
 
   /** Its heading and its text below a line, as a mail program shows it. */
   #forwarded(content: MailContent): Block[] {
-    const { language, labels } = this.#look;
+    const { language, labels } = this.#style;
     const title = { ...BODY, sizePt: 13.5, bold: true };
     return [
       { kind: 'gap', height: 2 * PART_GAP },

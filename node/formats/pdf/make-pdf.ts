@@ -3,7 +3,7 @@
  * one has printed of the mail (`print-mail.ts`) comes in as pages.
  */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { withoutSteering } from '#domain/kernel/text/bidi.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { formatDateField, formatDay } from '#domain/partners/pdf/date-format.ts';
 import { type MailContent, mailContent } from '#domain/partners/pdf/mail-content.ts';
@@ -14,7 +14,7 @@ import type { ForeignPages } from '#node/formats/pdf/read/imported-pages.ts';
 import type { Block } from '#node/formats/pdf/text/model.ts';
 import { attachedFiles, namesOf, textFiles, withDistinctNames, writeAttachment } from './attach.ts';
 import { PdfDocument } from './document.ts';
-import { placeForeign } from './import-pages.ts';
+import { importPages } from './import-pages.ts';
 import { layoutContext } from './layout/block.ts';
 import { PAGES_MAX, type PageFlow, roomHeight, roomWidth } from './layout/page-flow.ts';
 import { portionsOf } from './layout/portions.ts';
@@ -32,7 +32,7 @@ import {
   mailHeading,
   type OwnPages,
 } from './template-pages.ts';
-import { TypefaceShelf } from './text/typeface.ts';
+import { TypefaceCache } from './text/typeface.ts';
 import { PdfFile } from './write/pdf-file.ts';
 import type { StructureNode } from './write/structure.ts';
 import type { PdfRef } from './write/values.ts';
@@ -62,7 +62,10 @@ export function placeBlocks(blocks: readonly Block[], place: TextPlace): boolean
     if (!isFirst && (drawnMs.get(entity) ?? 0) > DRAWING_MS_MAX) return false;
     isFirst = false;
     const above = portion.findIndex(({ kind }) => kind !== 'gap');
-    const gap = Math.max(0, ...portion.slice(0, above).map((one) => (one.kind === 'gap' ? one.height : 0)));
+    const gap = Math.max(
+      0,
+      ...portion.slice(0, above).map((item) => (item.kind === 'gap' ? item.height : 0)),
+    );
     if (!flow.place([gapStrip(gap), ...context.layOut(portion, width, node)], PAGES_MAX)) return false;
     const nowMs = clock();
     drawnMs.set(entity, (drawnMs.get(entity) ?? 0) + nowMs - startedMs);
@@ -73,7 +76,7 @@ export function placeBlocks(blocks: readonly Block[], place: TextPlace): boolean
 
 /** Until the end of a day that is whole. */
 /** Typefaces stay open from mail to mail. */
-const shelf = new TypefaceShelf();
+const typefaces = new TypefaceCache();
 
 /** The mail's pages by another renderer. */
 export interface PrintedBody {
@@ -97,7 +100,7 @@ export function makePdf(request: PdfRequest, printed: PrintedBody | null = null)
 }
 
 /** What cover, heading and last page are made of. */
-function lookOf({ template, language, recipient, reply }: PdfRequest, { heading }: MailContent) {
+function bodyStyleOf({ template, language, recipient, reply }: PdfRequest, { heading }: MailContent) {
   const format = PAGE_FORMATS[template.page];
   const labels = PDF_LABELS[language];
   const values: TextValues = {
@@ -108,14 +111,14 @@ function lookOf({ template, language, recipient, reply }: PdfRequest, { heading 
     date: heading.date === '' ? '' : formatDateField(heading.date, language),
     until: reply === null ? '' : formatDay(reply.untilMs - DAY_MS, language),
   };
-  return { template, format, labels, values, context: layoutContext(shelf, roomHeight(format)) };
+  return { template, format, labels, values, context: layoutContext(typefaces, roomHeight(format)) };
 }
 
 /** How much room the heading of the mail takes, in points. */
 export function headingRoom(request: PdfRequest, content: MailContent, body: MailBody): number {
-  const look = lookOf(request, content);
-  const names = namesOf(attachedFiles(request, content, body, look.labels), request);
-  return headingHeight(look, content.heading, names);
+  const bodyStyle = bodyStyleOf(request, content);
+  const names = namesOf(attachedFiles(request, content, body, bodyStyle.labels), request);
+  return headingHeight(bodyStyle, content.heading, names);
 }
 
 function* piecesOf(
@@ -126,11 +129,11 @@ function* piecesOf(
   const { language, reply, octets } = request;
   const content = mailContent(request.entity);
   const { heading } = content;
-  const look = lookOf(request, content);
-  const { format, labels, values } = look;
+  const bodyStyle = bodyStyleOf(request, content);
+  const { format, labels, values } = bodyStyle;
   const file = new PdfFile(security);
   const document = new PdfDocument(file, format);
-  const pages = { document, ...look };
+  const pages = { document, ...bodyStyle };
   const room = { width: roomWidth(format), height: roomHeight(format) };
   const body = printed?.body ?? mailBody(octets, content, { labels, language, ...room });
   const attached = attachedFiles(request, content, body, labels);
@@ -147,9 +150,9 @@ function* piecesOf(
   // Only when pages are full is it known that a text was cut there.
   const texts = isWhole || body.cutTexts.length > 0 ? [] : textFiles(request, content.texts, labels);
   const all = texts.length === 0 ? attached : withDistinctNames([...attached, ...texts]);
-  for (const one of all) specifications.set(one.name, yield* writeAttachment(file, one));
+  for (const item of all) specifications.set(item.name, yield* writeAttachment(file, item));
   yield* document.finish(
-    { title: values.subject, author: withoutSteering(heading.from), language, createdMs: request.nowMs },
+    { title: values.subject, author: stripBidiControls(heading.from), language, createdMs: request.nowMs },
     specifications,
   );
 }
@@ -177,7 +180,7 @@ function placeMail(
   if (printed !== null) {
     const { scale, belowHeading } = printed;
     const place = { document, file, format, node, scale, firstY: belowHeading ? document.flow.y : null };
-    isWhole = placeForeign(printed.pages, place) && isWhole;
+    isWhole = importPages(printed.pages, place) && isWhole;
     if (body.blocks.length > 0 || !isWhole) document.flow.startPage();
   }
   const isEmpty = body.blocks.length === 0 && printed === null;

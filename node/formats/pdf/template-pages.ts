@@ -235,9 +235,9 @@ function buttonStrip(pages: OwnPages, node: StructureNode, text: string, address
   const { document, context, template, format } = pages;
   const style = { ...BODY, sizePt: 14, bold: true, colour: WHITE };
   const line = fillLines(
-    prepareParagraph(paragraph([words(text, style)]), context.shelf),
+    prepareParagraph(paragraph([words(text, style)]), context.typefaces),
     roomWidth(format) - 40,
-    context.shelf,
+    context.typefaces,
   )[0];
   const width = Math.min(roomWidth(format), (line?.width ?? 0) + 56);
   const link = node.add('Link');
@@ -263,7 +263,7 @@ function buttonStrip(pages: OwnPages, node: StructureNode, text: string, address
 /** One line of text, cut where there is no room; returns its width. */
 function drawLine(
   painter: Painter,
-  { shelf }: LayoutContext,
+  { typefaces }: LayoutContext,
   text: string,
   style: typeof BODY,
   side: 'left' | 'right',
@@ -271,7 +271,7 @@ function drawLine(
   y: number,
   room: number,
 ): number {
-  const line = fillLines(prepareParagraph(paragraph([words(text, style)]), shelf), room, shelf)[0];
+  const line = fillLines(prepareParagraph(paragraph([words(text, style)]), typefaces), room, typefaces)[0];
   if (line === undefined) return 0;
   const left = side === 'left' ? x : x - line.width;
   for (const { x: dx, part } of line.parts) {

@@ -167,7 +167,7 @@ export interface Confinement {
   readonly network: 'none' | 'refused';
 }
 
-export function confinementHere(): Confinement {
+export function detectConfinement(): Confinement {
   const isRoot = process.getuid?.() === 0;
   const ids = [`--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];
   const other = isRoot && works(['setpriv', ...ids, 'true']) ? ['setpriv', ...ids] : [];

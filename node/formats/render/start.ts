@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { confinementHere, printOnce } from './chromium.ts';
+import { detectConfinement, printOnce } from './chromium.ts';
 import type { PrintEnd, PrintRequest } from './port.ts';
 
 /** Each has several processes of a hundred megabytes. */
@@ -41,7 +41,7 @@ const PROBE: PrintRequest = {
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const { render } = settings;
   if (!render) throw new Error('there is no `render` in the settings');
-  const confinement = confinementHere();
+  const confinement = detectConfinement();
   /** Chromium's own sandbox needs what some systems and containers do not give. */
   const sandboxed = (async () => {
     if ((await printOnce(PROBE, render, confinement, true)).kind === 'printed') {

@@ -24,8 +24,8 @@ import { entityOf, type OpeningMail } from '#node/mail/protect/pipeline/content/
 import type { Ask, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { senderOf } from '#node/mail/protect/pipeline/decrypt/signer-address.ts';
 import { newBudget, openLayers } from '#node/mail/protect/pipeline/decrypt/unwrap-layers.ts';
-import type { OpenPgpSignersAnswer } from '#node/pki/keyring/openpgp-signers.ts';
-import type { SignerAnswer, SignerQuestion } from '#node/pki/validation/port.ts';
+import type { OpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
+import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from './demo-material.ts';
 import type { DemoPartner } from './demo-partner.ts';
@@ -153,19 +153,19 @@ function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[])
 function partnersAnswers({ authorities, openPgpKeys }: KnownToPartner, seen: Uint8Array[]): Ask {
   const ask = async (question: string, params: unknown): Promise<unknown> => {
     if (question === 'signer') {
-      const signer = params as SignerQuestion;
+      const signer = params as SignerQuery;
       seen.push(signer.certificate, ...signer.others);
       return judgeSigner(signer, authorities);
     }
     if (question === 'announced') return null; // The demonstration partner remembers nothing.
     if (question !== 'openPgpSigners') throw new Error(`no answer to ${question}`);
     const keys = openPgpKeys.map((publicKey) => ({ publicKey, fingerprint: '', trusted: true }));
-    return { keys } satisfies OpenPgpSignersAnswer;
+    return { keys } satisfies OpenPgpSigners;
   };
   return ask as Ask;
 }
 
-function judgeSigner(question: SignerQuestion, authorities: readonly Uint8Array[]): SignerAnswer {
+function judgeSigner(question: SignerQuery, authorities: readonly Uint8Array[]): SignerResult {
   const leaf = readCertificate(question.certificate);
   const result = findPath(leaf, {
     usage: 'sign',

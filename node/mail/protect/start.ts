@@ -34,16 +34,16 @@ import { letterTakeBack } from '#node/mail/protect/webmail/recall-messages.ts';
 import { startWebmail } from '#node/mail/protect/webmail/start-webmail.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { keepCertificates } from '#node/pki/ca/certificate-jobs.ts';
-import { keepExternalCertificates } from '#node/pki/ca/external-enrolment-job.ts';
-import { keepResponderCertificates } from '#node/pki/ca/responder-certificates.ts';
-import { keepServerCertificates } from '#node/pki/ca/server-certificates.ts';
+import { startCertificateJobs } from '#node/pki/ca/certificate-jobs.ts';
+import { startExternalEnrolment } from '#node/pki/ca/external-enrolment-job.ts';
+import { startResponderCertificates } from '#node/pki/ca/responder-certificates.ts';
+import { startServerCertificates } from '#node/pki/ca/server-certificates.ts';
 import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import { equipper } from '#node/pki/keyring/provision-keys.ts';
+import { keyProvisioner } from '#node/pki/keyring/provision-keys.ts';
 import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
 import { validateClient } from '#node/pki/revocation/client.ts';
 import { timeStamps } from '#node/pki/time-stamps/time-stamp-client.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { watchAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -121,7 +121,7 @@ export const start: StartProcess = async (context) => {
       ...deps,
       position: () => models.position + pipeline.splits(),
       possible: nowPossible(models, answer),
-      hasNews: (address, methods) => search.hasNews(address, methods),
+      hasNews: (address, methods) => search.hasNewKeys(address, methods),
       async areKnown(addresses) {
         await directory.ask(addresses);
         return addresses.every((address) => !directory.about(address).unknown);
@@ -175,7 +175,7 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
     outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log })),
     finish: finishOwnMail(models, { keys, hostname, scratch: layout.scratch }),
-    judge: certificateJudge(models, validate, nowMs, authorities.untrusted),
+    judge: certificateValidator(models, validate, nowMs, authorities.untrusted),
     search: partnerKeySearch({ models, fetch, keys, nowMs }),
     directory: askedPeople({ models, fetch, keys, nowMs }),
   };
@@ -187,7 +187,7 @@ function requestHandler(deps: Deps): PoolOptions<unknown>['answer'] {
   const learners = [learner(learnPorts), certificateKeeper(learnPorts)];
   const answer = answersTo({
     ...deps,
-    equip: equipper(deps),
+    provision: keyProvisioner(deps),
     learn: (announced) => {
       for (const learn of learners) learn(announced);
     },
@@ -221,19 +221,19 @@ function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
     authority,
   } = deps;
   const common = { ports: { ledger, keys }, models, node, log, nowMs };
-  shutdown.add(keepCertificates({ ...common, authority, feed, leads: (job) => cluster.leads(job) }));
+  shutdown.add(startCertificateJobs({ ...common, authority, feed, leads: (job) => cluster.leads(job) }));
   shutdown.add(
-    keepExternalCertificates({
+    startExternalEnrolment({
       ports: { ledger, keys, fetch, models, nowMs, seen: () => catchUp(deps) },
       settings: caSettingsOf(settings),
       node,
       log,
-      mayAsk: async () => (await cluster.leads('crl')) && (await ledger.status()).writable,
+      isActive: async () => (await cluster.leads('crl')) && (await ledger.status()).writable,
     }),
   );
   const folders = [layout.receiveTls, layout.webTls, layout.publishTls];
-  shutdown.add(keepServerCertificates({ ...common, hostname, folders }));
-  shutdown.add(keepResponderCertificates({ ...common, folder: layout.responder }));
+  shutdown.add(startServerCertificates({ ...common, hostname, folders }));
+  shutdown.add(startResponderCertificates({ ...common, folder: layout.responder }));
 }
 
 /** The worker pool, and the dispatcher that feeds it and records each result. */

@@ -10,7 +10,7 @@ import { domainToASCII } from 'node:url';
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { askQueue } from '#node/storage/queue/flush-request.ts';
+import { requestFlush } from '#node/storage/queue/flush-request.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
 const COMMAND_CHARS = 5; // With its space.
@@ -38,7 +38,7 @@ export function queueStarter(folder: string, { send }: Pick<Settings, 'send'>, l
   async function ask(domain: string): Promise<Reply> {
     const node = domain.replace(/^\./, '');
     try {
-      const waiting = await askQueue(folder, domain);
+      const waiting = await requestFlush(folder, domain);
       if (waiting === null) return { ...REPLIES.queueStarted, text: `OK, queuing for node ${node} started` };
       if (waiting === 0) return { ...REPLIES.queueEmpty, text: `OK, no messages waiting for node ${node}` };
       return { ...REPLIES.queueWaiting, text: `OK, ${waiting} pending messages for node ${node} started` };

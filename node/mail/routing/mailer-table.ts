@@ -10,9 +10,9 @@ import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { writtenHop } from '#node/platform/config/written-settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 
-export type WebmailTls = Pick<WebmailWay, 'fingerprint' | 'identity'>;
+export type WebmailTls = Pick<WebmailRoute, 'fingerprint' | 'identity'>;
 
 export type RouteRow = Settings['send']['routes'][number];
 

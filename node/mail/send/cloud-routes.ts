@@ -16,7 +16,7 @@ import { MODERN } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
-import { type CloudFile, type CloudWay, wayDigest } from '#node/storage/queue/cloud-file.ts';
+import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queue/cloud-file.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
 
@@ -40,7 +40,7 @@ interface Ports {
 type Direction = 'in' | 'out';
 
 /** For a test of what is not known here yet: it fails. */
-const NOWHERE: Omit<CloudWay, 'name'> = {
+const NOWHERE: Omit<CloudRoute, 'name'> = {
   domains: [],
   returns: false,
   host: 'not-known-yet.invalid',
@@ -52,7 +52,7 @@ const NOWHERE: Omit<CloudWay, 'name'> = {
 };
 
 export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Promise<CloudRoutes> {
-  let ways: readonly CloudWay[] = [];
+  let ways: readonly CloudRoute[] = [];
   const read = sealedFileReader<CloudFile>(path, openBox);
   const contexts = new Map<string, ConnectionOptions>();
 
@@ -74,11 +74,11 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   }
   const { stop } = startJobs(log, [{ name: 'reload cloud routes', intervalMs: POLL_MS, run }]);
 
-  function wayOf(address: string, { cloud }: QueueHeader): { way: CloudWay; direction: Direction } | null {
+  function wayOf(address: string, { cloud }: QueueHeader): { way: CloudRoute; direction: Direction } | null {
     const domain = domainOf(address);
     if (cloud?.test) {
       const test = ways.find(({ name }) => name === cloud.test?.server);
-      const isMeant = test && wayDigest(test, test.identity?.certificate) === cloud.test.way;
+      const isMeant = test && routeDigest(test, test.identity?.certificate) === cloud.test.way;
       const way = isMeant ? test : { ...NOWHERE, name: cloud.test.server };
       return { way, direction: way.domains.includes(domain) ? 'in' : 'out' };
     }
@@ -88,7 +88,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     return relay ? { way: relay, direction: 'out' } : null;
   }
 
-  function tlsOf(certificate: CloudWay['identity'], key: string): ConnectionOptions {
+  function tlsOf(certificate: CloudRoute['identity'], key: string): ConnectionOptions {
     const known = contexts.get(key);
     if (known) return known;
     const ca = [...getCACertificates('default'), ...(caFile === null ? [] : [readPemFile(caFile)])];
@@ -98,7 +98,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     return made;
   }
 
-  function specOf(way: CloudWay, direction: Direction): DestinationSpec {
+  function specOf(way: CloudRoute, direction: Direction): DestinationSpec {
     const host = direction === 'in' ? way.host : way.relayHost;
     const user = direction === 'out' ? way.user : null;
     // A new certificate or password has connections of its own, too.
@@ -131,7 +131,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
 }
 
 /** By it the customer's rules know that the gateway had the mail, and the gateway itself does, should it come again. */
-function frontOf({ name, words }: CloudWay, direction: Direction, { cloud }: QueueHeader): Buffer {
+function frontOf({ name, words }: CloudRoute, direction: Direction, { cloud }: QueueHeader): Buffer {
   const field = direction === 'in' ? MARKS.incoming : MARKS.outgoing;
   const mark = cloud?.marks[`${direction}/${name}`];
   return Buffer.from(`${field}: ${[...words[direction], ...(mark ? [mark] : [])].join('\r\n ')}\r\n`);

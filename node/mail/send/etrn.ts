@@ -7,7 +7,11 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { QUESTION_SUFFIX, questionSchema, writeQueueAnswer } from '#node/storage/queue/flush-request.ts';
+import {
+  FLUSH_REQUEST_SUFFIX,
+  flushRequestSchema,
+  writeFlushResponse,
+} from '#node/storage/queue/flush-request.ts';
 import { domainPattern } from './domain-pattern.ts';
 import type { Scheduler } from './scheduler.ts';
 
@@ -18,10 +22,10 @@ export function questionsAnswered(
   log: Log,
 ): (name: string) => void {
   return (name) => {
-    if (!name.endsWith(QUESTION_SUFFIX)) return;
+    if (!name.endsWith(FLUSH_REQUEST_SUFFIX)) return;
     const path = join(folder, name);
     try {
-      const { domain } = questionSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+      const { domain } = flushRequestSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
       rmSync(path, { force: true });
       const pattern = domainPattern(domain);
       let waiting = 0;
@@ -30,7 +34,7 @@ export function questionsAnswered(
         if (isMeant) waiting += 1;
         return isMeant;
       });
-      writeQueueAnswer(folder, name, waiting);
+      writeFlushResponse(folder, name, waiting);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The notification of its removal.
       rmSync(path, { force: true });

@@ -2,10 +2,11 @@
  * The webmail servers as `protect` tells them: where mail for a mailbox goes, and nowhere else. A file that cannot be read changes
  * nothing; without one the mails wait.
  */
+
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
 
 const POLL_MS = 250;
@@ -40,7 +41,7 @@ export async function openWebmailWays(path: string, openBox: OpenBox, log: Log):
   ]);
 
   /** The mails of one that was removed go to another, which may have them already: the same mail lies there once. */
-  function wayFor(server: string): WebmailWay | undefined {
+  function wayFor(server: string): WebmailRoute | undefined {
     const way = file?.servers.find(({ name }) => name === server);
     const other = file?.servers[0];
     if (way || !other) return way;
@@ -69,7 +70,7 @@ export async function openWebmailWays(path: string, openBox: OpenBox, log: Log):
 export const waitsForWebmail = (unreachable: string | null, server = ''): boolean =>
   unreachable?.startsWith(`${KEY}${server}`) ?? false;
 
-function specOf({ name, host, port, fingerprint, identity }: WebmailWay): DestinationSpec {
+function specOf({ name, host, port, fingerprint, identity }: WebmailRoute): DestinationSpec {
   return {
     key: `${KEY}${name}/${fingerprint.slice(0, 12)}`,
     way: { kind: 'host', host },

@@ -2,16 +2,17 @@
  * OCSP for partners (RFC 6960 appendix A), about certificates of our own authorities: questions are passed on to `validate`,
  * which tells strangers about no others.
  */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { ocspHeaders, questionInPath, REQUEST_BYTES_MAX } from '#node/pki/revocation/ocsp-http.ts';
-import type { OcspAnswer } from '#node/pki/revocation/ocsp-responder.ts';
-import type { Lookup } from './lookup/rate-limit.ts';
+
+import { REQUEST_BYTES_MAX, ocspHeaders, requestInPath } from '#node/pki/revocation/ocsp-http.ts';
 import { sendLookupFailure, sendText } from './responses.ts';
+import { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import { type Lookup } from './lookup/rate-limit.ts';
+import { type OcspReply } from '#node/pki/revocation/ocsp-responder.ts';
 
 const PATH = '/ocsp';
 
 export interface OcspSource {
-  readonly answerOcsp: (request: Uint8Array) => Promise<OcspAnswer>;
+  readonly answerOcsp: (request: Uint8Array) => Promise<OcspReply>;
   /** Counted apart from questions for keys: each answer is signed. */
   readonly lookUpStatus: Lookup;
 }
@@ -34,6 +35,6 @@ export function serveOcsp(app: FastifyInstance, { answerOcsp, lookUpStatus }: Oc
   );
   app.post(PATH, (request, reply) => result(request, reply, request.body));
   app.get(`${PATH}/*`, (request, reply) =>
-    result(request, reply, questionInPath(request.url.slice(PATH.length))),
+    result(request, reply, requestInPath(request.url.slice(PATH.length))),
   );
 }

@@ -27,7 +27,7 @@ import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeysPort, SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import {
-  appendSurely,
+  appendWithRetry,
   type CommandMeta,
   draftOf,
   errorCode,
@@ -154,7 +154,7 @@ async function record(
     const batchMeta = { ...meta, requestId: `${meta.requestId}|${stored.length}` };
     const drafts = decision.events.map((event, i) => draftOf(pdfPairDecider, stream, event, batchMeta, i));
     try {
-      await appendSurely(ports.ledger, drafts, { stream, version: stored.length });
+      await appendWithRetry(ports.ledger, drafts, { stream, version: stored.length });
       appended = true;
     } catch (error) {
       if (errorCode(error) !== 'version-conflict' || attempt >= RETRIES_MAX) throw error;

@@ -16,7 +16,7 @@ import {
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import {
-  appendSurely,
+  appendWithRetry,
   type CommandMeta,
   draftOf,
   errorCode,
@@ -120,7 +120,7 @@ async function record(
     if (decision.kind === 'refused') throw new Error(`${stream}: ${decision.refusal}`);
     const drafts = decision.events.map((event, i) => draftOf(webmailAccountDecider, stream, event, own, i));
     try {
-      await appendSurely(ledger, drafts, { stream, version: stored.length });
+      await appendWithRetry(ledger, drafts, { stream, version: stored.length });
     } catch (error) {
       if (errorCode(error) !== 'version-conflict') throw error;
     }

@@ -30,14 +30,20 @@ import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguish
 import type { AuthorityName } from '#node/formats/crypto/x509/issue-authority.ts';
 import { issueRoot, issueSubordinate } from '#node/formats/crypto/x509/issue-authority.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { appendSurely, type CommandMeta, draftOf, errorCode, stepOf } from '#node/storage/ledger/execute.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  draftOf,
+  errorCode,
+  stepOf,
+} from '#node/storage/ledger/execute.ts';
 import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { generateKey } from './generate-key.ts';
 import {
   authoritySigner,
-  certificateAddress,
-  listAddress,
+  caCertificateUrl,
+  crlUrlOf,
   type OwnAuthority,
   readAuthority,
   readIssuing,
@@ -46,7 +52,7 @@ import {
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 const HIERARCHY_FORMAT = 3; // Of the log (domain/kernel/log-format.ts): before it there was only a root.
 
-const WORDS: Readonly<Record<AuthorityPurpose, string>> = { people: 'Issuing', servers: 'Servers' };
+const NAME_SUFFIXES: Readonly<Record<AuthorityPurpose, string>> = { people: 'Issuing', servers: 'Servers' };
 
 /** The root with what issues below it, unless there is one; of two gateways that try at once, the first one's counts. */
 export async function ensureAuthority(
@@ -68,9 +74,9 @@ export async function ensureAuthority(
   } catch (error) {
     if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
   }
-  const made = await readAuthority(ports);
-  if (!made) throw new Error('the authority that was just recorded is not in its stream');
-  return made;
+  const created = await readAuthority(ports);
+  if (!created) throw new Error('the authority that was just recorded is not in its stream');
+  return created;
 }
 
 /**
@@ -88,21 +94,21 @@ export async function createIssuing(
   const parent = { ...root, sign: authoritySigner(ports, root) };
   // The other one comes along the first time, so that the root has nothing left to do.
   const missing = (['people', 'servers'] as const).filter(
-    (one) => one === purpose || state[one] === ROOT_AUTHORITY_ID,
+    (item) => item === purpose || state[item] === ROOT_AUTHORITY_ID,
   );
-  const made = await Promise.all(missing.map((p) => subordinate(ports, settings, parent, p, state, meta)));
-  await record(ports, made, { stream: ISSUING_STREAM, version });
-  return made.map(({ facts }) => facts.authorityId);
+  const created = await Promise.all(missing.map((p) => subordinate(ports, settings, parent, p, state, meta)));
+  await record(ports, created, { stream: ISSUING_STREAM, version });
+  return created.map(({ facts }) => facts.authorityId);
 }
 
 async function record(
   ports: CaPorts,
-  made: readonly MadeAuthority[],
+  created: readonly MadeAuthority[],
   expect: { stream: string; version: number },
 ): Promise<void> {
   const drafts: Draft[] = [];
-  for (const one of made) drafts.push(...one.drafts(drafts.length));
-  await appendSurely(ports.ledger, drafts, expect);
+  for (const item of created) drafts.push(...item.drafts(drafts.length));
+  await appendWithRetry(ports.ledger, drafts, expect);
 }
 
 export function subordinate(
@@ -118,17 +124,17 @@ export function subordinate(
     authorityId: `${purpose}-${number}`,
     purpose,
     algorithm: purpose === 'people' ? settings.issuingKey : settings.serversKey,
-    name: nameBelow(parent.certificate, `${WORDS[purpose]} ${number}`),
+    name: nameBelow(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`),
   };
   return makeSubordinate(ports, parent, order, meta);
 }
 
 /** As its root is called, with its own words at the end: names must differ (S/MIME BR §7.1.4.3.1 a). */
-export function nameBelow({ subject }: X509Certificate, words: string): AuthorityName {
+export function nameBelow({ subject }: X509Certificate, suffix: string): AuthorityName {
   const value = (type: string): string => attributeValues(subject, type)[0] ?? '';
-  const room = COMMON_NAME_CHARACTERS_MAX - words.length - 1;
+  const room = COMMON_NAME_CHARACTERS_MAX - suffix.length - 1;
   return {
-    commonName: `${[...value(OID.commonName)].slice(0, room).join('').trim()} ${words}`,
+    commonName: `${[...value(OID.commonName)].slice(0, room).join('').trim()} ${suffix}`,
     organization: value(OID.organizationName),
     country: value(OID.countryName),
   };
@@ -192,11 +198,11 @@ async function makeSubordinate(
       validityDays: SUBORDINATE_VALIDITY_DAYS,
       atMs: meta.atMs,
       crlUrl,
-      issuerUrl: certificateAddress(crlUrl),
+      issuerUrl: caCertificateUrl(crlUrl),
     },
     parent.sign,
   );
-  const own = { authorityId, purpose, keyId, crlUrl: listAddress(crlUrl, authorityId) };
+  const own = { authorityId, purpose, keyId, crlUrl: crlUrlOf(crlUrl, authorityId) };
   const facts = { ...own, ...anchorFacts(certificate) };
   const issued = {
     type: 'CertificateIssued',

@@ -11,7 +11,7 @@ import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import type { AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
-import { stepOf, takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { isLogReadOnly, stepOf } from '#node/storage/ledger/execute.ts';
 import { createIssuing, ensureAuthority } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type EnrolRequest, type EnrolResult, enrolPerson } from './enrol-person.ts';
@@ -50,13 +50,13 @@ export interface CertificateAuthority {
 }
 
 export function certificateAuthority(ports: CaPorts, settings: CaSettings): CertificateAuthority {
-  const underWay = new Map<string, Promise<EnrolResult>>();
+  const inFlight = new Map<string, Promise<EnrolResult>>();
 
   async function ensure(meta: CommandMeta): Promise<OwnAuthority> {
     const authority = await ensureAuthority(ports, settings, meta);
     // A gateway starts although a CRL is due that cannot be recorded now: `ensureCrl` is called again and again.
     await ensureCrls(ports, meta).catch((error: unknown) => {
-      if (!takesNoChanges(error)) throw error;
+      if (!isLogReadOnly(error)) throw error;
     });
     return authority;
   }
@@ -65,13 +65,13 @@ export function certificateAuthority(ports: CaPorts, settings: CaSettings): Cert
     ensure,
     enrol(request, meta) {
       const key = addressKey(request.address);
-      const same = underWay.get(key);
+      const same = inFlight.get(key);
       if (same) return same;
       const running = ensureAuthority(ports, settings, stepOf(meta, 'authority'))
         .then(async (root) => (await issuerFor(ports, 'people')) ?? root)
         .then((authority) => enrolPerson(ports, settings, authority, request, meta))
-        .finally(() => underWay.delete(key));
-      underWay.set(key, running);
+        .finally(() => inFlight.delete(key));
+      inFlight.set(key, running);
       return running;
     },
     async revoke(sha256, reason, meta) {
@@ -81,9 +81,9 @@ export function certificateAuthority(ports: CaPorts, settings: CaSettings): Cert
     },
     ensureCrl: (meta) => ensureCrls(ports, meta),
     async createIssuing(purpose, meta) {
-      const made = await createIssuing(ports, settings, purpose, meta);
+      const created = await createIssuing(ports, settings, purpose, meta);
       await ensureCrls(ports, meta);
-      return made;
+      return created;
     },
     requestForPerson: (person, meta) => requestForPerson(ports, settings, person, meta),
     requestAuthority: (meta) => requestAuthority(ports, settings, meta),

@@ -16,7 +16,7 @@ import { renewAuthorities, renewOpenPgpKeys, renewPeople } from './renewal.ts';
 const RENEW_MS = 3_600_000; // Lists are renewed days before their end; an hour more or less does not matter.
 const POLL_MS = 2_000; // Whoever begins a re-issue sees it move.
 
-export interface ChoresOptions {
+export interface CertificateJobOptions {
   readonly ports: { readonly ledger: LedgerPort; readonly keys: KeysPort };
   readonly authority: CertificateAuthority;
   readonly models: ReadModels;
@@ -29,7 +29,7 @@ export interface ChoresOptions {
 }
 
 /** Gives the function that stops them; it resolves when nothing is under way. */
-export function keepCertificates(options: ChoresOptions): () => Promise<void> {
+export function startCertificateJobs(options: CertificateJobOptions): () => Promise<void> {
   const { ports, authority, models, node, nowMs, leads, log } = options;
   const stopped = new AbortController();
   const { signal } = stopped;
@@ -58,10 +58,10 @@ export function keepCertificates(options: ChoresOptions): () => Promise<void> {
     while (!signal.aborted && (await leads('crl')) && (await step()));
   }
 
-  const repeat = async (chore: () => Promise<void>, everyMs: number, fault: string): Promise<void> => {
+  const repeat = async (job: () => Promise<void>, everyMs: number, fault: string): Promise<void> => {
     while (!signal.aborted) {
       await wait(everyMs);
-      if (!signal.aborted) await chore().catch((error: Error) => log.error({ error: error.message }, fault));
+      if (!signal.aborted) await job().catch((error: Error) => log.error({ error: error.message }, fault));
     }
   };
   const running = [

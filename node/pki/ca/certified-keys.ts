@@ -4,12 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
-import { type CertifiedKey, keysOf, type SmimeEquipment } from '#domain/users/person.ts';
+import { type CertifiedKey, keysOf, type SmimeKeys } from '#domain/users/person.ts';
 import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { isOutlived } from './key-status.ts';
+import { isIssuerRevokedSince } from './key-status.ts';
 
 interface CertifiedOwnKey {
   readonly certificate: KnownCertificate;
@@ -30,10 +30,10 @@ export function certifiedKeys(models: ReadModels, address: string): CertifiedOwn
 /** The key of one of our people that a certificate is for: it may have been requested from another authority. */
 export function ownKeyFor(
   models: Pick<ReadModels, 'ownKeys'>,
-  { addresses, publicKeySha256: wanted }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
+  { addresses, publicKeySha256: requested }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
 ): { readonly keyId: string; readonly address: string } | null {
   for (const address of addresses) {
-    const key = models.ownKeys.ofAddress(address).find((one) => publicKeyOf(one).sha256 === wanted);
+    const key = models.ownKeys.ofAddress(address).find((item) => publicKeyOf(item).sha256 === requested);
     if (key) return { keyId: key.facts.keyId, address };
   }
   return null;
@@ -66,12 +66,12 @@ function publicKeyOf({ facts }: OwnKey): PublicKeyFacts {
  * be good for `renewBeforeMs` more. Of several the one that lasts longest. Two of them may share the work, one that signs
  * and one to encrypt to. Null: what is missing has to be made.
  */
-export function smimeEquipmentOf(
+export function currentSmimeKeys(
   models: ReadModels,
   address: string,
   at: Instant,
   renewBeforeMs: number,
-): SmimeEquipment | null {
+): SmimeKeys | null {
   const recorded = models.people.person(address)?.smime;
   const ours = new Set(recorded ? keysOf(recorded).map(({ certificate }) => certificate) : []);
   const all = certifiedKeys(models, address).filter(({ certificate, key }) => {
@@ -83,15 +83,15 @@ export function smimeEquipmentOf(
   });
   // Most partners could not read them.
   const isNew = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;
-  const good = all.filter((one) => !isNew(one));
+  const good = all.filter((item) => !isNew(item));
   const signature = best(good, 'sign');
   const encrypting = best(good, 'encrypt');
   if (!signature || !encrypting) return null;
   const alsoEncrypts = signature.certificate.facts.usages.includes('encrypt');
-  const isOwnCa = (one: CertifiedOwnKey): boolean => one.certificate.origin === 'own-ca';
+  const isOwnCa = (item: CertifiedOwnKey): boolean => item.certificate.origin === 'own-ca';
   const encryption = alsoEncrypts && isOwnCa(signature) === isOwnCa(encrypting) ? signature : encrypting;
   const others = all.filter(isNew);
-  const postQuantum = [best(others, 'encrypt'), best(others, 'sign')].filter((one) => one !== undefined);
+  const postQuantum = [best(others, 'encrypt'), best(others, 'sign')].filter((item) => item !== undefined);
   return {
     signature: certifiedKey(signature),
     encryption: certifiedKey(encryption),
@@ -109,16 +109,16 @@ export function isIssuerRevoked(
   for (const { facts: issuer } of authorities.authorities()) {
     if (issuer.authorityId !== authorityId) continue;
     const known = certificates.get(issuer.sha256);
-    return known !== null && isOutlived(facts, known);
+    return known !== null && isIssuerRevokedSince(facts, known);
   }
   return false;
 }
 
 /** What to record for a person whose certificates have changed; null: what is recorded is right. */
-export function betterEquipment(models: ReadModels, address: string, at: Instant): SmimeEquipment | null {
-  const smime = smimeEquipmentOf(models, address, at, 0);
+export function updatedSmimeKeys(models: ReadModels, address: string, at: Instant): SmimeKeys | null {
+  const smime = currentSmimeKeys(models, address, at, 0);
   const present = models.people.person(address)?.smime;
-  const names = (one?: SmimeEquipment | null) => one && keysOf(one).map(({ certificate }) => certificate);
+  const names = (item?: SmimeKeys | null) => item && keysOf(item).map(({ certificate }) => certificate);
   return isDeepStrictEqual(names(smime), names(present)) ? null : smime;
 }
 

@@ -16,13 +16,13 @@ import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packe
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import {
-  appendSurely,
+  appendWithRetry,
   type CommandMeta,
   draftOf,
   errorCode,
+  isLogReadOnly,
   loadState,
   stepOf,
-  takesNoChanges,
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { readAuthority } from './own-authority.ts';
@@ -51,7 +51,7 @@ export async function companyCertifier(
     try {
       await make(ports, meta, stored.length);
     } catch (error) {
-      if (takesNoChanges(error)) return null;
+      if (isLogReadOnly(error)) return null;
       if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
     }
   }
@@ -60,7 +60,7 @@ export async function companyCertifier(
 async function make(ports: CompanyKeyPorts, meta: CommandMeta, version: number): Promise<void> {
   const keyId = randomUUID();
   const place = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
-  const made = await ports.keys.generateOpenPgp({
+  const created = await ports.keys.generateOpenPgp({
     userId: { name: `${await companyName(ports)} (certifies keys)` },
     algorithm: 'curve25519',
     certifiesOnly: true,
@@ -74,9 +74,9 @@ async function make(ports: CompanyKeyPorts, meta: CommandMeta, version: number):
     technology: 'openpgp',
     usage: 'authority',
     owner: OWNER,
-    publicKey: toBase64Url(made.publicKey),
-    fingerprint: made.fingerprint,
-    secret: recordSecret(made.secret),
+    publicKey: toBase64Url(created.publicKey),
+    fingerprint: created.fingerprint,
+    secret: recordSecret(created.secret),
     at: meta.atMs,
   };
   const chosen = { type: 'CompanyKeyChosen', keyId, at: meta.atMs } as const;
@@ -85,7 +85,7 @@ async function make(ports: CompanyKeyPorts, meta: CommandMeta, version: number):
     draftOf(companyKeyDecider, COMPANY_KEY_STREAM, chosen, own, 0),
     draftOf(keyRecordDecider, place.stream, generated, own, 1),
   ];
-  await appendSurely(ports.ledger, drafts, { stream: COMPANY_KEY_STREAM, version });
+  await appendWithRetry(ports.ledger, drafts, { stream: COMPANY_KEY_STREAM, version });
 }
 
 /** As the own certification authority has it. */

@@ -8,14 +8,14 @@ import { type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 /** `request`: PKCS#10, DER; it holds the SubjectPublicKeyInfo as it stands. */
-export const isAnswerTo = (request: Base64Url, { spki }: X509Certificate): boolean =>
+export const matchesCsr = (request: Base64Url, { spki }: X509Certificate): boolean =>
   Buffer.from(request, 'base64url').includes(Buffer.from(spki));
 
 /** Issuers up to a root, as far as they came along. */
-export function chainAbove(own: X509Certificate, others: readonly X509Certificate[]): X509Certificate[] {
+export function issuerChain(own: X509Certificate, others: readonly X509Certificate[]): X509Certificate[] {
   const chain: X509Certificate[] = [];
   for (let last = own; !last.isSelfIssued && chain.length < others.length; ) {
-    const issuer = others.find((one) => one.subject.key === last.issuer.key && last.isSignedBy(one));
+    const issuer = others.find((item) => item.subject.key === last.issuer.key && last.isSignedBy(item));
     if (!issuer) break;
     chain.push(issuer);
     last = issuer;

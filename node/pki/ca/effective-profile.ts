@@ -34,7 +34,7 @@ const POST_QUANTUM: Readonly<Record<PostQuantumKeys, readonly KeyAlgorithm[]>> =
 /** Two years: below the 825 days that the baseline rules allow, with time for renewal. */
 const VALIDITY_DAYS = 730;
 
-export interface ProfileInUse extends Omit<CertificateProfile, 'key' | 'postQuantum'> {
+export interface EffectiveProfile extends Omit<CertificateProfile, 'key' | 'postQuantum'> {
   readonly algorithm: KeyAlgorithm;
   /** Of keys that are made beside it, each with a certificate of its own. */
   readonly postQuantum: readonly KeyAlgorithm[];
@@ -45,7 +45,7 @@ export async function profileFor(
   settings: Pick<CaSettings, 'personKey'>,
   domain: string,
   { certificatesPerPerson }: Pick<MailDomainSettings, 'certificatesPerPerson'>,
-): Promise<ProfileInUse> {
+): Promise<EffectiveProfile> {
   const profile = await profileOf(ports, domain);
   // What signs in a hardware security module must not be what opens mail elsewhere.
   const needsTwo = separatesKeys(await readKeyResidence(ports));

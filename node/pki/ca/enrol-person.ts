@@ -22,19 +22,19 @@ import {
   type PersonRefusal,
   personDecider,
   personStream,
-  type SmimeEquipment,
+  type SmimeKeys,
 } from '#domain/users/person.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { type CommandMeta, draftOf, loadState, stepOf, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import type { ProfileInUse } from './effective-profile.ts';
+import type { EffectiveProfile } from './effective-profile.ts';
 import { profileFor } from './effective-profile.ts';
 import { generateKey } from './generate-key.ts';
-import { hasPostQuantum, isCompromised, isStillGood } from './key-status.ts';
+import { areKeysUsable, hasPostQuantum, isCompromised } from './key-status.ts';
 import type { OwnAuthority } from './own-authority.ts';
-import { addressesOfIssuer, authoritySigner } from './own-authority.ts';
+import { authoritySigner, issuerUrls } from './own-authority.ts';
 
 export interface EnrolRequest {
   /** Canonical; upper case in it is lowered. */
@@ -44,24 +44,24 @@ export interface EnrolRequest {
   /** A mail asks, not an operator: refused with `withdrawn` for a person whose seat was taken. */
   readonly atFirstNeed?: boolean;
   /** Certificates that were issued before that are replaced, however good they are. */
-  readonly anew?: Anew;
+  readonly reissue?: ReissueOptions;
 }
 
-export interface Anew {
+export interface ReissueOptions {
   readonly before: Instant;
   /** The new certificates are for the keys that the person has: only the old certificates were at fault. */
   readonly keepKeys: boolean;
 }
 
 export type EnrolResult =
-  | { readonly kind: 'done'; readonly smime: SmimeEquipment }
+  | { readonly kind: 'done'; readonly smime: SmimeKeys }
   | { readonly kind: 'refused'; readonly refusal: PersonRefusal | 'not-our-domain' };
 
 export async function enrolPerson(
   ports: CaPorts,
   settings: CaSettings,
   authority: OwnAuthority,
-  { address: spelled, name, atFirstNeed = false, anew }: EnrolRequest,
+  { address: spelled, name, atFirstNeed = false, reissue: reissueOptions }: EnrolRequest,
   meta: CommandMeta,
 ): Promise<EnrolResult> {
   const address = addressKey(spelled);
@@ -70,11 +70,11 @@ export async function enrolPerson(
   const { language } = domain.settings;
   const profile = await profileFor(ports, settings, domain.domain, domain.settings);
   const enrol: PersonCommand = { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs };
-  let made: CertifiedPerson | null = null;
+  let created: CertifiedPerson | null = null;
   for (let attempt = 0; ; attempt++) {
     const { person, version } = await readPerson(ports, address);
     const smime = person.status === 'enrolled' ? person.smime : null;
-    const isGood = smime !== null && (await isStillGood(ports, smime, meta.atMs, anew?.before));
+    const isGood = smime !== null && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
     const present = isGood ? smime : null;
     if (present && (await hasPostQuantum(ports, present, profile.postQuantum.length, meta.atMs))) {
       return { kind: 'done', smime: present };
@@ -83,12 +83,16 @@ export async function enrolPerson(
     if (enrolled.kind === 'refused') return enrolled;
     // One request may come again at the next renewal: its events of then are others.
     const batchMeta = stepOf(meta, version);
-    const keys = anew?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
+    const keys = reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
-    made ??= await certifyPerson(ports, { authority, profile, ocspUrl, address, keys, present }, batchMeta);
-    const drafts = await draftsFor(ports, made, person, enrolled.events, address, batchMeta);
+    created ??= await certifyPerson(
+      ports,
+      { authority, profile, ocspUrl, address, keys, present },
+      batchMeta,
+    );
+    const drafts = await draftsFor(ports, created, person, enrolled.events, address, batchMeta);
     if (!(await tryAppend(ports.ledger, drafts, { stream: personStream(address), version }, attempt))) {
-      if (present) made = null; // What it was made to stand beside may be another by now.
+      if (present) created = null; // What it was made to stand beside may be another by now.
       continue;
     }
     // Read again: the same request on another gateway may have recorded its own keys under the same ids.
@@ -104,19 +108,19 @@ async function readPerson(ports: CaPorts, address: string): Promise<{ person: Pe
 
 async function draftsFor(
   ports: CaPorts,
-  made: CertifiedPerson,
+  created: CertifiedPerson,
   person: Person,
   enrolled: readonly PersonEvent[],
   address: string,
   meta: CommandMeta,
 ): Promise<Draft[]> {
-  const equipped: PersonEvent = { type: 'PersonEquippedWithSmime', smime: made.smime, at: meta.atMs };
-  const events = [...enrolled, equipped];
+  const assigned: PersonEvent = { type: 'PersonEquippedWithSmime', smime: created.smime, at: meta.atMs };
+  const events = [...enrolled, assigned];
   const drafts = events.map((event, i) => draftOf(personDecider, personStream(address), event, meta, i));
-  drafts.push(...made.drafts(drafts.length));
+  drafts.push(...created.drafts(drafts.length));
   const old = person.status === 'enrolled' && person.smime;
   const oldKeys = new Set(old ? keysOf(old).map(({ keyId }) => keyId) : []);
-  for (const { keyId } of keysOf(made.smime)) oldKeys.delete(keyId);
+  for (const { keyId } of keysOf(created.smime)) oldKeys.delete(keyId);
   for (const keyId of oldKeys) drafts.push(...(await retirement(ports, keyId, meta, drafts.length)));
   return drafts;
 }
@@ -140,21 +144,21 @@ const domainOf = (address: string): string => address.slice(address.lastIndexOf(
 // Keys and certificates for a person by the profile of the mail domain, with the events that record them.
 
 export interface CertifiedPerson {
-  readonly smime: SmimeEquipment;
+  readonly smime: SmimeKeys;
   /** Numbered from the index given. */
   drafts(from: number): Draft[];
 }
 
 export interface PersonToCertify {
   readonly authority: OwnAuthority;
-  readonly profile: ProfileInUse;
+  readonly profile: EffectiveProfile;
   readonly ocspUrl: string | undefined;
   /** Canonical. */
   readonly address: string;
   /** Whose keys are certified again; null: new ones are made. */
-  readonly keys: SmimeEquipment | null;
+  readonly keys: SmimeKeys | null;
   /** What is good and stays: only what withstands quantum computers is made beside it. */
-  readonly present: SmimeEquipment | null;
+  readonly present: SmimeKeys | null;
 }
 
 interface ToCertify {
@@ -170,8 +174,8 @@ async function certifyPerson(
   meta: CommandMeta,
 ): Promise<CertifiedPerson> {
   const { present, profile } = person;
-  const make = (wanted: readonly ToCertify[]) =>
-    Promise.all(wanted.map((one) => certify(ports, person, one, meta)));
+  const make = (requested: readonly ToCertify[]) =>
+    Promise.all(requested.map((item) => certify(ports, person, item, meta)));
   const classical = await make(present ? [] : classicalOf(person));
   const others = await make(
     profile.postQuantum.map((algorithm) => ({
@@ -180,7 +184,7 @@ async function certifyPerson(
     })),
   );
   const all = [...classical, ...others];
-  const { postQuantum: _, ...smime } = present ?? equipmentOf(classical);
+  const { postQuantum: _, ...smime } = present ?? smimeKeysOf(classical);
   return {
     smime: {
       ...smime,
@@ -188,7 +192,7 @@ async function certifyPerson(
     },
     drafts(from) {
       const drafts: Draft[] = [];
-      for (const one of all) drafts.push(...one.drafts(from + drafts.length));
+      for (const item of all) drafts.push(...item.drafts(from + drafts.length));
       return drafts;
     },
   };
@@ -207,9 +211,9 @@ function classicalOf({ keys, profile, address }: PersonToCertify): ToCertify[] {
   ];
 }
 
-function equipmentOf(made: readonly Certified[]): SmimeEquipment {
-  const signature = made[0]!;
-  const encryption = made.at(-1)!;
+function smimeKeysOf(created: readonly Certified[]): SmimeKeys {
+  const signature = created[0]!;
+  const encryption = created.at(-1)!;
   return {
     signature: signature.certified,
     encryption: encryption.certified,
@@ -243,7 +247,7 @@ async function certify(
       organization: profile.organization ?? undefined,
       validityDays: profile.validityDays,
       atMs: meta.atMs,
-      ...addressesOfIssuer(authority),
+      ...issuerUrls(authority),
       ocspUrl,
     },
     authoritySigner(ports, authority),
@@ -256,8 +260,8 @@ async function certify(
     certified: { keyId: key.keyId, certificate: certificate.sha256 },
     notAfterMs: certificate.notAfterMs,
     drafts(from) {
-      const made = 'draft' in key ? [key.draft(from)] : [];
-      return [...made, draftOf(certificateDecider, stream, issued, meta, from + made.length)];
+      const created = 'draft' in key ? [key.draft(from)] : [];
+      return [...created, draftOf(certificateDecider, stream, issued, meta, from + created.length)];
     },
   };
 }

@@ -35,14 +35,14 @@ export interface EndingRow {
   readonly endsAtMs: number;
 }
 
-export interface EndingParts extends Pick<ProcessContext, 'settings' | 'layout'> {
+export interface ExpiryDeps extends Pick<ProcessContext, 'settings' | 'layout'> {
   readonly models: ReadModels;
 }
 
-const ENDED_MS = 30 * DAY_MS; // What has ended longer ago nobody misses.
+const SHOW_EXPIRED_MS = 30 * DAY_MS; // What has ended longer ago nobody misses.
 
 /** The first to end first; of partners only what ends until `partnersUntilMs`. */
-export function endingsOf(parts: EndingParts, nowMs: number, partnersUntilMs: number): EndingRow[] {
+export function listExpiries(parts: ExpiryDeps, nowMs: number, partnersUntilMs: number): EndingRow[] {
   const { models } = parts;
   const rows = [
     ...ofPeople(models),
@@ -51,7 +51,9 @@ export function endingsOf(parts: EndingParts, nowMs: number, partnersUntilMs: nu
     ...ofServers(parts),
     ...ofClouds(models),
   ];
-  return rows.filter(({ endsAtMs }) => endsAtMs > nowMs - ENDED_MS).sort((a, b) => a.endsAtMs - b.endsAtMs);
+  return rows
+    .filter(({ endsAtMs }) => endsAtMs > nowMs - SHOW_EXPIRED_MS)
+    .sort((a, b) => a.endsAtMs - b.endsAtMs);
 }
 
 function* ofPeople({ people, certificates }: ReadModels): Iterable<EndingRow> {
@@ -77,13 +79,13 @@ function* ofPartners(
   const lastEndOf = perAddress((address) =>
     certificates
       .ofAddress(address)
-      .reduce((last, one) => (encrypts(one) ? Math.max(last, one.facts.notAfter) : last), 0),
+      .reduce((last, item) => (encrypts(item) ? Math.max(last, item.facts.notAfter) : last), 0),
   );
   for (const known of certificates.all()) {
     const { facts, origin } = known;
     if (facts.notAfter > untilMs) continue;
     if (facts.keyId !== null || origin === 'own-ca' || origin === 'directory' || !encrypts(known)) continue;
-    if (facts.notAfter < nowMs - ENDED_MS) continue;
+    if (facts.notAfter < nowMs - SHOW_EXPIRED_MS) continue;
     const last = facts.addresses.find((address) => lastEndOf(address) <= facts.notAfter);
     if (last !== undefined) yield rowOf(known, 'partner-certificate', last);
   }
@@ -118,7 +120,7 @@ function* ofAuthorities({ authorities }: ReadModels): Iterable<EndingRow> {
   }
 }
 
-function* ofServers({ settings, layout }: Pick<EndingParts, 'settings' | 'layout'>): Iterable<EndingRow> {
+function* ofServers({ settings, layout }: Pick<ExpiryDeps, 'settings' | 'layout'>): Iterable<EndingRow> {
   for (const part of ['receive', 'web', 'portal', 'publish', 'webmail'] as const) {
     const path = settings[part]?.tlsCertificate;
     if (path) yield* serverRow('server-file', `${part}.tlsCertificate`, path);
@@ -161,7 +163,7 @@ const WARN_DAYS: Partial<Record<EndingRow['what'], number>> = {
 };
 
 /** What an operator has to do something about now. */
-export function needingYou(rows: readonly EndingRow[], nowMs: number): EndingRow[] {
+export function needingAction(rows: readonly EndingRow[], nowMs: number): EndingRow[] {
   return rows.filter(({ what, endsAtMs }) => {
     const days = WARN_DAYS[what];
     return days !== undefined && endsAtMs < nowMs + days * DAY_MS;
@@ -174,10 +176,10 @@ export function isRoutine({ what, endsAtMs }: Pick<EndingRow, 'what' | 'endsAtMs
 }
 
 /** For the alarm: the one that ends first, and how many there are. */
-export function endingSoon(
+export function expiringSoon(
   rows: readonly EndingRow[],
   nowMs: number,
 ): { readonly count: number; readonly name: string; readonly endsAtMs: number } | null {
-  const soon = needingYou(rows, nowMs);
+  const soon = needingAction(rows, nowMs);
   return soon[0] ? { count: soon.length, name: soon[0].name, endsAtMs: soon[0].endsAtMs } : null;
 }

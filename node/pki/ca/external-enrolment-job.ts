@@ -14,11 +14,11 @@ import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaSettings } from './ca-ports.ts';
-import { askIssuer, type IssuerPorts } from './external-enrolment.ts';
+import { type IssuerPorts, requestFromIssuer } from './external-enrolment.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
 
 const POLL_MS = 10_000; // Whoever signs the first mail by our own authority has the other certificate for the next one.
-const REFUSED_AGAIN_MS = DAY_MS; // Somebody may have entered the person in a directory meanwhile.
+const RETRY_REJECTED_MS = DAY_MS; // Somebody may have entered the person in a directory meanwhile.
 
 export interface ExternalCertificatesOptions {
   readonly ports: IssuerPorts;
@@ -26,7 +26,7 @@ export interface ExternalCertificatesOptions {
   readonly node: string;
   readonly log: Log;
   /** Whether this gateway does it now, of all that could, and changes can be recorded. */
-  readonly mayAsk: () => Promise<boolean>;
+  readonly isActive: () => Promise<boolean>;
 }
 
 interface DuePerson {
@@ -36,13 +36,13 @@ interface DuePerson {
 }
 
 /** Gives the function that stops it; an issuer that takes its time is not waited for. */
-export function keepExternalCertificates(options: ExternalCertificatesOptions): () => void {
+export function startExternalEnrolment(options: ExternalCertificatesOptions): () => void {
   const stopped = new AbortController();
   const { signal } = stopped;
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
       await sleep(POLL_MS, undefined, { signal }).catch(() => {});
-      if (!signal.aborted) await askForAll(options, signal);
+      if (!signal.aborted) await enrolDuePeople(options, signal);
     }
   };
   run().catch((error: Error) => {
@@ -53,17 +53,26 @@ export function keepExternalCertificates(options: ExternalCertificatesOptions): 
 }
 
 /** One round. An issuer that does not answer is left alone until the next. */
-export async function askForAll(options: ExternalCertificatesOptions, signal: AbortSignal): Promise<void> {
-  const { ports, settings, node, log, mayAsk } = options;
+export async function enrolDuePeople(
+  options: ExternalCertificatesOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { ports, settings, node, log, isActive } = options;
   const silent = new Set<string>();
-  for (const { address, name, issuer } of peopleToAskFor(ports.models, ports.nowMs())) {
+  for (const { address, name, issuer } of findDuePeople(ports.models, ports.nowMs())) {
     const { url } = issuer;
     if (silent.has(url)) continue;
     const actor = `node/${node}`;
     const meta = { requestId: randomUUID(), actor, reason: 'other authority', atMs: ports.nowMs() };
     try {
-      if (signal.aborted || !(await mayAsk())) return;
-      const end = await askIssuer(ports, settings, issuer, { address, name, keepsRefusedKey: true }, meta);
+      if (signal.aborted || !(await isActive())) return;
+      const end = await requestFromIssuer(
+        ports,
+        settings,
+        issuer,
+        { address, name, keepsRefusedKey: true },
+        meta,
+      );
       if (end.kind === 'refused') log.warn({ address, url, why: end.why }, 'certificate refused');
       if (end.kind !== 'waits' || end.why === '') continue;
       silent.add(url);
@@ -76,7 +85,7 @@ export async function askForAll(options: ExternalCertificatesOptions, signal: Ab
 }
 
 /** Who waits comes first: what became of their requests tells whether the issuer answers at all. */
-function peopleToAskFor({ people, externalIssuing, certificates }: ReadModels, at: Instant): DuePerson[] {
+function findDuePeople({ people, externalIssuing, certificates }: ReadModels, at: Instant): DuePerson[] {
   const { issuers } = externalIssuing;
   if (issuers.length === 0) return [];
   const waiting: DuePerson[] = [];
@@ -104,7 +113,7 @@ function isDue(
   at: Instant,
 ): boolean {
   if (request.status === 'none') return true;
-  if (request.status === 'refused') return at >= request.at + REFUSED_AGAIN_MS;
+  if (request.status === 'refused') return at >= request.at + RETRY_REJECTED_MS;
   const known = certificates.get(request.certificate);
   if (known?.status !== 'known') return true; // Revoked.
   const { notBefore, notAfter } = known.facts;

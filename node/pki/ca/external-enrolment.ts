@@ -25,7 +25,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import {
-  appendSurely,
+  appendWithRetry,
   type CommandMeta,
   draftOf,
   execute,
@@ -34,10 +34,10 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { betterEquipment } from './certified-keys.ts';
+import { updatedSmimeKeys } from './certified-keys.ts';
 import type { ConnectorPorts } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
-import { addImportDrafts, chainAbove, isAnswerTo } from './csr-response.ts';
+import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
 import { makePersonRequest } from './person-csr.ts';
 
 export interface IssuerPorts extends ConnectorPorts, CaPorts {
@@ -47,14 +47,14 @@ export interface IssuerPorts extends ConnectorPorts, CaPorts {
   readonly seen: () => Promise<void>;
 }
 
-export interface PersonToAskFor {
+export interface EnrolmentSubject {
   readonly address: string;
   readonly name: string;
   /** After a refusal: with the key that there is. An operator may have changed what keys are made. */
   readonly keepsRefusedKey: boolean;
 }
 
-export type IssuerEnd =
+export type EnrolmentResult =
   | { readonly kind: 'issued'; readonly certificate: string; readonly notAfterMs: number }
   /** `why`: what stands in the way; empty where the issuer wants more time. */
   | { readonly kind: 'waits'; readonly askAtMs: number; readonly why: string }
@@ -63,18 +63,18 @@ export type IssuerEnd =
 
 type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
 
-const FAILED_MIN_MS = 60_000;
-const FAILED_MAX_MS = 3_600_000; // Back within the hour after the issuer is.
+const BACKOFF_MIN_MS = 60_000;
+const BACKOFF_MAX_MS = 3_600_000; // Back within the hour after the issuer is.
 const LATER_MAX_MS = DAY_MS;
-const PATIENCE_MAX_MS = 30 * DAY_MS; // A server may write any time.
+const RETRY_DELAY_MAX_MS = 30 * DAY_MS; // A server may write any time.
 
-export async function askIssuer(
+export async function requestFromIssuer(
   ports: IssuerPorts,
   settings: CaSettings,
   issuer: ExternalIssuer,
-  person: PersonToAskFor,
+  person: EnrolmentSubject,
   meta: CommandMeta,
-): Promise<IssuerEnd> {
+): Promise<EnrolmentResult> {
   const address = addressKey(person.address);
   const stream = externalRequestStream(address);
   const stored = await ports.ledger.readStream(stream);
@@ -88,36 +88,36 @@ export async function askIssuer(
   if ('refusal' in waiting) return { kind: 'not-possible', refusal: waiting.refusal };
 
   const { request, renews, resume } = waiting;
-  const answer = await CONNECTORS[issuer.protocol].ask(ports, issuer, {
+  const response = await CONNECTORS[issuer.protocol].ask(ports, issuer, {
     address,
     request: fromBase64Url(request),
     renews: (await renewable(ports, renews, address)) !== null,
     resume,
   });
   const at = ports.nowMs();
-  const tell = (command: ExternalRequestCommand) =>
+  const submit = (command: ExternalRequestCommand) =>
     execute(ports.ledger, externalRequestDecider, stream, command, stepOf(meta, 'answer'));
-  const refused = async (why: string): Promise<IssuerEnd> => {
-    await tell({ type: 'RefuseExternalRequest', why, at });
+  const refused = async (why: string): Promise<EnrolmentResult> => {
+    await submit({ type: 'RefuseExternalRequest', why, at });
     return { kind: 'refused', why };
   };
-  switch (answer.kind) {
+  switch (response.kind) {
     case 'refused':
-      return refused(answer.why);
+      return refused(response.why);
     case 'failed':
     case 'later': {
-      const why = answer.kind === 'failed' ? answer.why : '';
-      const since = answer.kind === 'later' ? (answer.sinceMs ?? waiting.since) : waiting.since;
-      const askAt = nextTime(since, answer.askAtMs ?? null, at);
-      const next = answer.kind === 'later' ? answer.resume : resume;
-      await tell({ type: 'PutOffExternalRequest', askAt, why, resume: next, instead: resume, at });
+      const why = response.kind === 'failed' ? response.why : '';
+      const since = response.kind === 'later' ? (response.sinceMs ?? waiting.since) : waiting.since;
+      const askAt = nextAttemptAt(since, response.askAtMs ?? null, at);
+      const next = response.kind === 'later' ? response.resume : resume;
+      await submit({ type: 'PutOffExternalRequest', askAt, why, resume: next, instead: resume, at });
       return { kind: 'waits', askAtMs: askAt, why };
     }
     case 'issued': {
-      const issued = readIssued(answer.certificates, request, address, at);
+      const issued = readIssued(response.certificates, request, address, at);
       if (issued.kind === 'useless') return refused(issued.why);
       await recordIssued(ports, issued, { address, keyId: waiting.keyId }, { ...meta, atMs: at });
-      await putToUse(ports, address, { ...meta, atMs: at });
+      await activateCertificate(ports, address, { ...meta, atMs: at });
       const { sha256, notAfterMs } = issued.own;
       return { kind: 'issued', certificate: sha256, notAfterMs };
     }
@@ -125,11 +125,11 @@ export async function askIssuer(
 }
 
 /** A quarter longer each time, so that an issuer that takes days makes no thousand events. */
-function nextTime(since: number, askAtMs: number | null, at: number): number {
+function nextAttemptAt(since: number, askAtMs: number | null, at: number): number {
   const longer = (at - since) / 4;
-  if (askAtMs === null) return Math.round(at + Math.min(FAILED_MAX_MS, Math.max(FAILED_MIN_MS, longer)));
+  if (askAtMs === null) return Math.round(at + Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, longer)));
   const askAt = Math.max(askAtMs, at + Math.min(LATER_MAX_MS, longer));
-  return Math.round(Math.min(askAt, at + PATIENCE_MAX_MS));
+  return Math.round(Math.min(askAt, at + RETRY_DELAY_MAX_MS));
 }
 
 /** Records the request before it is sent: an answer is of use only to whoever has the key. */
@@ -137,7 +137,7 @@ async function begin(
   ports: IssuerPorts,
   settings: CaSettings,
   issuer: ExternalIssuer,
-  person: PersonToAskFor,
+  person: EnrolmentSubject,
   meta: CommandMeta,
 ): Promise<Waiting | { readonly refusal: PersonRefusal | 'not-our-domain' }> {
   const { address, name, keepsRefusedKey } = person;
@@ -153,15 +153,15 @@ async function begin(
   else {
     const old = await renewable(ports, certificateOf(state), address);
     const algorithm = (await CONNECTORS[issuer.protocol].wantedKey?.(ports, issuer)) ?? undefined;
-    const wanted = { address, name, subject: old?.subject.der, algorithm };
-    const made = await makePersonRequest(ports, settings, wanted, meta);
-    if (made.kind === 'refused') return made;
-    sent = { keyId: made.key.keyId, request: toBase64Url(made.request) };
-    drafts.push(made.key.draft(1));
+    const expected = { address, name, subject: old?.subject.der, algorithm };
+    const created = await makePersonRequest(ports, settings, expected, meta);
+    if (created.kind === 'refused') return created;
+    sent = { keyId: created.key.keyId, request: toBase64Url(created.request) };
+    drafts.push(created.key.draft(1));
   }
   const requested = { type: 'ExternallyRequested', ...sent, issuer: url, at: meta.atMs } as const;
   drafts.unshift(draftOf(externalRequestDecider, stream, requested, own, 0));
-  await appendSurely(ports.ledger, drafts, { stream, version: stored.length });
+  await appendWithRetry(ports.ledger, drafts, { stream, version: stored.length });
   return externalRequestDecider.evolve(before, requested) as Waiting;
 }
 
@@ -183,9 +183,9 @@ async function renewable(
   return isSame ? certificate : null;
 }
 
-async function putToUse(ports: IssuerPorts, address: string, meta: CommandMeta): Promise<void> {
+async function activateCertificate(ports: IssuerPorts, address: string, meta: CommandMeta): Promise<void> {
   await ports.seen();
-  const smime = betterEquipment(ports.models, address, meta.atMs);
+  const smime = updatedSmimeKeys(ports.models, address, meta.atMs);
   if (!smime) return;
   const command = { type: 'EquipWithSmime', smime, at: meta.atMs } as const;
   const own = stepOf(meta, 'use');
@@ -209,13 +209,13 @@ function readIssued(
   atMs: number,
 ): Issued | { readonly kind: 'useless'; readonly why: string } {
   const all = readableCertificates(certificates);
-  const own = all.find((certificate) => isAnswerTo(request, certificate));
-  const useless = (why: string) => ({ kind: 'useless', why }) as const;
-  if (!own) return useless('it sent a certificate for another key');
-  if (!bindsAddress(own, address)) return useless(`its certificate does not name ${address}`);
-  if (isCa(own) || !allowsMailUsage(own, 'sign')) return useless('its certificate is not for signing mail');
-  if (own.notAfterMs <= atMs) return useless('its certificate has ended already');
-  return { kind: 'good', own, above: chainAbove(own, all).filter(isCa) };
+  const own = all.find((certificate) => matchesCsr(request, certificate));
+  const unusable = (why: string) => ({ kind: 'useless', why }) as const;
+  if (!own) return unusable('it sent a certificate for another key');
+  if (!bindsAddress(own, address)) return unusable(`its certificate does not name ${address}`);
+  if (isCa(own) || !allowsMailUsage(own, 'sign')) return unusable('its certificate is not for signing mail');
+  if (own.notAfterMs <= atMs) return unusable('its certificate has ended already');
+  return { kind: 'good', own, above: issuerChain(own, all).filter(isCa) };
 }
 
 /** The request is answered and the certificate known at once: neither without the other. */
@@ -230,8 +230,8 @@ async function recordIssued(
   const stream = externalRequestStream(address);
   const { length: version } = await ledger.readStream(stream);
   const { sha256: certificate, notAfterMs: notAfter } = own;
-  const answered = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
-  const drafts = [draftOf(externalRequestDecider, stream, answered, meta, 0)];
+  const completed = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
+  const drafts = [draftOf(externalRequestDecider, stream, completed, meta, 0)];
   await addImportDrafts(ledger, drafts, { own, above, keyId }, meta);
-  await appendSurely(ledger, drafts, { stream, version });
+  await appendWithRetry(ledger, drafts, { stream, version });
 }

@@ -35,7 +35,7 @@ export interface KeyToRecord {
 type MadeKey = Pick<KeyFacts, 'keyId' | 'secret' | 'resident'> & { readonly publicKey: Uint8Array };
 
 /** Other keys (Ed25519, those against quantum computers) are beyond most modules: they are sealed in the log. */
-const IN_MODULES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
+const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
 
 export const readKeyResidence = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyResidence> =>
   await loadState(ledger, keyResidenceDecider, KEY_RESIDENCE_STREAM);
@@ -50,10 +50,12 @@ export async function generateKey(
   const stream = keyStream(randomUUID());
   const place = { stream, version: 1, kind: 'KeyGenerated' };
   const residence = await readKeyResidence(ports);
-  const inHsm = IN_MODULES.has(algorithm.type) && isMadeInHsm(residence, { owner, usage });
-  const made = await (inHsm ? inModule(ports, algorithm, place) : inLog(ports, algorithm, owner, place));
-  const { publicKey, ...kept } = made;
-  if (keyStream(made.keyId) !== stream)
+  const inHsm = HSM_KEY_TYPES.has(algorithm.type) && isMadeInHsm(residence, { owner, usage });
+  const created = await (inHsm
+    ? generateInHsm(ports, algorithm, place)
+    : generateSealed(ports, algorithm, owner, place));
+  const { publicKey, ...kept } = created;
+  if (keyStream(created.keyId) !== stream)
     throw new Error('the keys process named the key otherwise than its stream');
   const facts: KeyFacts = {
     technology: 'smime',
@@ -63,24 +65,24 @@ export async function generateKey(
     ...kept,
   };
   return {
-    keyId: made.keyId,
+    keyId: created.keyId,
     publicKey,
     draft: (index) =>
       draftOf(keyRecordDecider, stream, { type: 'KeyGenerated', ...facts, at: meta.atMs }, meta, index),
   };
 }
 
-async function inLog(
+async function generateSealed(
   { keys }: Pick<CaPorts, 'keys'>,
   algorithm: KeyAlgorithm,
   owner: KeyOwner,
   place: SecretPlace,
 ): Promise<MadeKey> {
-  const { secret, ...made } = await keys.generate({ algorithm, subject: subjectOf(owner), place });
-  return { ...made, secret: recordSecret(secret) };
+  const { secret, ...created } = await keys.generate({ algorithm, subject: subjectOf(owner), place });
+  return { ...created, secret: recordSecret(secret) };
 }
 
-async function inModule(
+async function generateInHsm(
   { keys }: Pick<CaPorts, 'keys'>,
   algorithm: KeyAlgorithm,
   place: SecretPlace,

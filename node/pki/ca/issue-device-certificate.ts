@@ -5,7 +5,7 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { addressesOfIssuer, authoritySigner, issuerFor } from './own-authority.ts';
+import { authoritySigner, issuerFor, issuerUrls } from './own-authority.ts';
 
 const VALIDITY_DAYS = 397; // Somebody installs it by hand, so once a year.
 
@@ -31,7 +31,7 @@ export async function issueDeviceCertificate(
   const spki = publicKey.export({ type: 'spki', format: 'der' });
   const request = { issuer, hostname, publicKey: spki, validityDays: VALIDITY_DAYS, atMs: meta.atMs };
   const certificate = await issueServerCertificate(
-    { ...request, ...addressesOfIssuer(authority), isForClient: true },
+    { ...request, ...issuerUrls(authority), isForClient: true },
     authoritySigner(ports, authority),
   );
   const { sha256, notAfterMs } = certificate;

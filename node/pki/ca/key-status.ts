@@ -11,7 +11,7 @@ import {
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import type { CertifiedKey, SmimeEquipment } from '#domain/users/person.ts';
+import type { CertifiedKey, SmimeKeys } from '#domain/users/person.ts';
 import { BACKDATE_MS } from '#node/formats/crypto/x509/certificate-content.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
@@ -30,32 +30,35 @@ export const issuedAt = ({ notBefore }: Pick<CertificateFacts, 'notBefore'>): In
  * Its issuer was revoked since, so that partners refuse it. One that a revoked authority issued after that would only be
  * followed by another such one.
  */
-export const isOutlived = (facts: CertificateFacts, { revocation }: Pick<Known, 'revocation'>): boolean =>
-  revocation !== null && revocation.at > issuedAt(facts);
+export const isIssuerRevokedSince = (
+  facts: CertificateFacts,
+  { revocation }: Pick<Known, 'revocation'>,
+): boolean => revocation !== null && revocation.at > issuedAt(facts);
 
 /** Says nothing of what withstands quantum computers beside it. */
-export async function isStillGood(
+export async function areKeysUsable(
   { ledger }: Pick<CaPorts, 'ledger'>,
-  { signature, encryption, notAfter }: SmimeEquipment,
+  { signature, encryption, notAfter }: SmimeKeys,
   at: Instant,
   issuedBefore = 0,
 ): Promise<boolean> {
   if (notAfter < at + RENEW_BEFORE_MS) return false;
-  const goodFor = (one: CertifiedKey, usage: 'sign' | 'encrypt') => isGood(ledger, one, usage, issuedBefore);
+  const goodFor = (item: CertifiedKey, usage: 'sign' | 'encrypt') =>
+    isGood(ledger, item, usage, issuedBefore);
   return (await goodFor(signature, 'sign')) && (await goodFor(encryption, 'encrypt'));
 }
 
 /** Whether as many keys that withstand quantum computers are good as the profile wants. */
 export async function hasPostQuantum(
   { ledger }: Pick<CaPorts, 'ledger'>,
-  { postQuantum = [] }: SmimeEquipment,
-  wanted: number,
+  { postQuantum = [] }: SmimeKeys,
+  requested: number,
   at: Instant,
 ): Promise<boolean> {
   const good = await Promise.all(
-    postQuantum.map((one) => isGood(ledger, one, null, 0, at + RENEW_BEFORE_MS)),
+    postQuantum.map((item) => isGood(ledger, item, null, 0, at + RENEW_BEFORE_MS)),
   );
-  return good.filter(Boolean).length >= wanted;
+  return good.filter(Boolean).length >= requested;
 }
 
 async function isGood(
@@ -78,13 +81,13 @@ async function isIssuerRevoked(ledger: CaPorts['ledger'], { authorityId, facts }
   if (!issuer) return false;
   const stream = certificateStream(issuer.facts.sha256);
   const state = await loadState(ledger, certificateDecider, stream);
-  return state.status !== 'absent' && isOutlived(facts, state);
+  return state.status !== 'absent' && isIssuerRevokedSince(facts, state);
 }
 
 /** A certificate was revoked because its key is in wrong hands: the key must not be certified again. */
 export async function isCompromised(
   { ledger }: Pick<CaPorts, 'ledger'>,
-  { signature, encryption }: SmimeEquipment,
+  { signature, encryption }: SmimeKeys,
 ): Promise<boolean> {
   const revocations = await Promise.all(
     [signature, encryption].map(async ({ certificate }) => {

@@ -28,19 +28,19 @@ import {
   certifiedKey,
   describeKey,
   keyWithSubkey,
-  prolongedKey,
+  withExtendedExpiry,
 } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import { type CommandMeta, draftOf, errorCode, loadState, tryAppend } from '#node/storage/ledger/execute.ts';
 import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
 
 const RENEW_BEFORE_MS = 30 * DAY_MS; // Partners get the next key while the old one still works.
 
-export type EquipResult =
+export type ProvisionResult =
   | { readonly kind: 'done'; readonly fingerprint: string }
   | { readonly kind: 'refused'; readonly refusal: PersonRefusal };
 
 /** The address must be in one of our mail domains; the caller has looked. */
-export async function equipOpenPgp(
+export async function provisionOpenPgpKey(
   ports: CompanyKeyPorts,
   request: {
     readonly address: string;
@@ -49,7 +49,7 @@ export async function equipOpenPgp(
     readonly atFirstNeed?: boolean;
   },
   meta: CommandMeta,
-): Promise<EquipResult> {
+): Promise<ProvisionResult> {
   const address = addressKey(request.address);
   const { name, language, atFirstNeed = false } = request;
   for (let attempt = 0; ; attempt++) {
@@ -63,7 +63,7 @@ export async function equipOpenPgp(
       if (lasts) return { kind: 'done', fingerprint: present.fingerprint };
       // The end of an imported key was its owner's to choose.
       if (!isImported(key.facts)) {
-        const isDone = await renewOneOpenPgp(ports, [present.keyId], meta).catch((error) => {
+        const isDone = await renewOpenPgpKey(ports, [present.keyId], meta).catch((error) => {
           // No quorum: the key is good until its end.
           if (errorCode(error) === 'no-quorum' && (present.notAfter ?? Infinity) > meta.atMs) return true;
           throw error;
@@ -79,7 +79,7 @@ export async function equipOpenPgp(
     if (enrolled.kind === 'refused') return enrolled;
     const keyId = randomUUID();
     const place = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
-    const made = await ports.keys.generateOpenPgp({
+    const created = await ports.keys.generateOpenPgp({
       userId: { name, address },
       algorithm: 'curve25519',
       subject: `person/${address}`,
@@ -88,8 +88,8 @@ export async function equipOpenPgp(
     });
     const company = await companyCertifier(ports, meta);
     const publicKey = company
-      ? await certifiedKey(made.publicKey, company, 'public', meta.atMs)
-      : made.publicKey;
+      ? await certifiedKey(created.publicKey, company, 'public', meta.atMs)
+      : created.publicKey;
     const generated: KeyEvent = {
       type: 'KeyGenerated',
       keyId,
@@ -97,17 +97,17 @@ export async function equipOpenPgp(
       usage: 'both',
       owner: { kind: 'person', address },
       publicKey: toBase64Url(publicKey),
-      fingerprint: made.fingerprint,
-      secret: recordSecret(made.secret),
+      fingerprint: created.fingerprint,
+      secret: recordSecret(created.secret),
       at: meta.atMs,
     };
     const notAfter = meta.atMs + VALIDITY_MS;
-    const equipped: PersonEvent = {
+    const assigned: PersonEvent = {
       type: 'PersonEquippedWithOpenPgp',
-      openPgp: { keyId, fingerprint: made.fingerprint, notAfter },
+      openPgp: { keyId, fingerprint: created.fingerprint, notAfter },
       at: meta.atMs,
     };
-    const personEvents = [...enrolled.events, equipped];
+    const personEvents = [...enrolled.events, assigned];
     const drafts = [
       ...personEvents.map((event, i) => draftOf(personDecider, personStream(address), event, meta, i)),
       draftOf(keyRecordDecider, place.stream, generated, meta, personEvents.length),
@@ -129,7 +129,7 @@ export const VALIDITY_MS = 2 * 365 * DAY_MS; // As long as a certificate of the 
  * `keyIds`: its records, one for each of its owners. False when it is retired or revoked meanwhile, so that there is nothing to
  * renew. Rejects with `no-such-key` when its primary secret is kept elsewhere.
  */
-export async function renewOneOpenPgp(
+export async function renewOpenPgpKey(
   ports: CompanyKeyPorts,
   keyIds: readonly string[],
   meta: CommandMeta,
@@ -183,10 +183,10 @@ async function renewal(
     const stream = place.stream;
     for (const event of decision.events)
       drafts.push(draftOf(keyRecordDecider, stream, event, meta, drafts.length));
-    const equipped = await equipment(ports, facts, { keyId, notAfter, at: meta.atMs });
-    if (equipped) {
-      const owner = personStream(equipped.address);
-      drafts.push(draftOf(personDecider, owner, equipped.event, meta, drafts.length));
+    const assigned = await reassignKey(ports, facts, { keyId, notAfter, at: meta.atMs });
+    if (assigned) {
+      const owner = personStream(assigned.address);
+      drafts.push(draftOf(personDecider, owner, assigned.event, meta, drafts.length));
     }
     const retired = { type: 'KeyRetired', at: meta.atMs } as const;
     drafts.push(draftOf(keyRecordDecider, keyStream(facts.keyId), retired, meta, drafts.length));
@@ -195,7 +195,7 @@ async function renewal(
 }
 
 /** Its owner goes on with the new record; null when that person uses another key, or has left. */
-async function equipment(
+async function reassignKey(
   { ledger }: CompanyKeyPorts,
   { owner, keyId: before }: KeyFacts,
   { keyId, notAfter, at }: { readonly keyId: string; readonly notAfter: number | null; readonly at: number },
@@ -217,7 +217,7 @@ async function renewedPublicKey(
   const signer = { keyId: key.keyId, publicKey: fromBase64Url(key.publicKey), keys: ports.keys };
   // The end of an imported key was its owner's to choose.
   const notAfter = isImported(key) ? null : meta.atMs + VALIDITY_MS;
-  const longer = notAfter === null ? signer.publicKey : await prolongedKey(signer, notAfter, meta.atMs);
+  const longer = notAfter === null ? signer.publicKey : await withExtendedExpiry(signer, notAfter, meta.atMs);
   const extended = await keyWithSubkey({ ...signer, publicKey: longer }, subkey, meta.atMs);
   const company = await companyCertifier(ports, meta);
   const publicKey = company ? await certifiedKey(extended, company, 'public', meta.atMs) : extended;

@@ -10,7 +10,7 @@ import {
   authorityDecider,
   authorityStream,
   type IssuedCrl,
-  linesOfIssued,
+  issuedCrlEntries,
   ROOT_AUTHORITY_ID,
 } from '#domain/pki/certificates/authority.ts';
 import { ISSUING_STREAM, type IssuingAuthorities, issuingDecider } from '#domain/pki/certificates/issuing.ts';
@@ -59,20 +59,20 @@ export const authoritySigner = (ports: Pick<CaPorts, 'keys'>, { facts }: OwnAuth
 };
 
 /** What a certificate says about where to ask about its issuer. A root is known, or it is not believed. */
-export function addressesOfIssuer({ facts }: OwnAuthority): { crlUrl: string; issuerUrl?: string } {
+export function issuerUrls({ facts }: OwnAuthority): { crlUrl: string; issuerUrl?: string } {
   const { crlUrl, purpose } = facts;
-  return purpose === undefined ? { crlUrl } : { crlUrl, issuerUrl: certificateAddress(crlUrl) };
+  return purpose === undefined ? { crlUrl } : { crlUrl, issuerUrl: caCertificateUrl(crlUrl) };
 }
 
 // Where partners find the lists and certificates of our authorities: all in one folder, so that a web server that publishes
 // those of the root has a place for the others.
 
 /** `http://crl.example.org/internal.crl` → `http://crl.example.org/people-1.crl` */
-export const listAddress = (rootList: string, authorityId: string): string =>
+export const crlUrlOf = (rootList: string, authorityId: string): string =>
   new URL(`${authorityId}.crl`, rootList).href;
 
 /** The authority's certificate lies beside its list (caIssuers, RFC 5280 §4.2.2.1). */
-export function certificateAddress(list: string): string {
+export function caCertificateUrl(list: string): string {
   const url = new URL(list);
   url.pathname = url.pathname.replace(/(\.crl)?$/i, '.cer');
   return url.href;
@@ -83,7 +83,7 @@ export function certificateAddress(list: string): string {
 const rebuilt = new WeakMap<IssuedCrl, Uint8Array>();
 
 /** Null before the first one. */
-export function listOf(authority: Extract<Authority, { status: 'active' }>): Uint8Array | null {
+export function latestCrl(authority: Extract<Authority, { status: 'active' }>): Uint8Array | null {
   const { crl, facts } = authority;
   if (crl === null) return null;
   if (crl.der !== undefined) return fromBase64Url(crl.der);
@@ -91,7 +91,7 @@ export function listOf(authority: Extract<Authority, { status: 'active' }>): Uin
   if (known) return known;
   const request = {
     issuer: readCertificate(fromBase64Url(facts.der)),
-    lines: linesOfIssued(authority),
+    lines: issuedCrlEntries(authority),
     number: crl.number,
     thisUpdateMs: crl.thisUpdate,
     nextUpdateMs: crl.nextUpdate,

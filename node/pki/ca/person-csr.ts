@@ -15,7 +15,13 @@ import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-r
 import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { commonNameOf, mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { appendSurely, type CommandMeta, execute, loadState, stepOf } from '#node/storage/ledger/execute.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  execute,
+  loadState,
+  stepOf,
+} from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { profileFor } from './effective-profile.ts';
 import { generateKey, type KeyToRecord } from './generate-key.ts';
@@ -37,10 +43,10 @@ export async function requestForPerson(
   person: { readonly address: string; readonly name: string },
   meta: CommandMeta,
 ): Promise<PersonRequestResult> {
-  const made = await makePersonRequest(ports, settings, person, meta);
-  if (made.kind === 'refused') return made;
-  const { key, request } = made;
-  await appendSurely(ports.ledger, [key.draft(0)], { stream: keyStream(key.keyId), version: 0 });
+  const created = await makePersonRequest(ports, settings, person, meta);
+  if (created.kind === 'refused') return created;
+  const { key, request } = created;
+  await appendWithRetry(ports.ledger, [key.draft(0)], { stream: keyStream(key.keyId), version: 0 });
   return { kind: 'done', request };
 }
 

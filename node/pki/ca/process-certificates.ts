@@ -16,7 +16,7 @@ import {
   certificatePath,
   certificatesIn,
   publicKeyPath,
-  writeWhole,
+  writeAtomically,
 } from '#node/pki/tls/certificate-folder.ts';
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -53,18 +53,21 @@ export interface RequestPorts {
 }
 
 /** Gives the function that stops it. */
-export function answerRequests(ports: RequestPorts, requested: readonly RequestedCertificate[]): () => void {
+export function startCertificateIssuer(
+  ports: RequestPorts,
+  requested: readonly RequestedCertificate[],
+): () => void {
   const { log, nowMs } = ports;
   const issuedAt = new Map<string, number[]>();
   let running: Promise<void> = Promise.resolve();
   let busy = false;
 
-  async function look(): Promise<void> {
-    for (const wanted of requested) {
-      const { folder } = wanted;
+  async function poll(): Promise<void> {
+    for (const expected of requested) {
+      const { folder } = expected;
       const request = readIfExists(publicKeyPath(folder));
       if (!request) continue;
-      const state = stateOf(ports, wanted, request);
+      const state = stateOf(ports, expected, request);
       if (state === 'good') continue;
       if (state === 'ending') {
         rmSync(publicKeyPath(folder), { force: true }); // The process makes a new key and asks for it.
@@ -72,14 +75,14 @@ export function answerRequests(ports: RequestPorts, requested: readonly Requeste
       }
       const today = (issuedAt.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
       if (today.length >= ISSUED_PER_DAY_MAX) continue;
-      if (await answer(ports, wanted, request)) issuedAt.set(folder, [...today, nowMs()]);
+      if (await issueCertificate(ports, expected, request)) issuedAt.set(folder, [...today, nowMs()]);
     }
   }
 
   const timer = setInterval(() => {
     if (busy) return;
     busy = true;
-    running = look()
+    running = poll()
       .catch((error: Error) =>
         log.warn({ error: error.message }, 'certificate for the gateway itself not made'),
       )
@@ -105,14 +108,14 @@ function stateOf(
     .map((der) => readCertificate(der))
     .filter((certificate) => spki.equals(certificate.spki));
   if (own.length === 0 || !fits(own)) return 'none';
-  const isEnding = ({ sha256, notAfterMs }: X509Certificate): boolean =>
+  const isExpiring = ({ sha256, notAfterMs }: X509Certificate): boolean =>
     notAfterMs < nowMs() + renewBeforeMs || models.certificates.get(sha256)?.status === 'revoked';
-  return own.some(isEnding) ? 'ending' : 'good';
+  return own.some(isExpiring) ? 'ending' : 'good';
 }
 
 const spkiOf = (pem: Buffer): Buffer => createPublicKey(pem).export({ type: 'spki', format: 'der' });
 
-async function answer(
+async function issueCertificate(
   { ports, node, nowMs }: RequestPorts,
   { folder, issue }: RequestedCertificate,
   request: Buffer,
@@ -130,7 +133,7 @@ async function answer(
     await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
   }
   const all = [...issued.certificates.map(({ certificate }) => certificate), ...issued.chain];
-  writeWhole(
+  writeAtomically(
     certificatePath(folder),
     all.map(({ der }) => new NodeCertificate(der).toString()).join(''),
     SHOWN_MODE,

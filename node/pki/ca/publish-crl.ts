@@ -8,7 +8,7 @@ import {
   authorityDecider,
   authorityStream,
   countRevoked,
-  linesOfCrl,
+  crlEntries,
   nextCrlNumber,
 } from '#domain/pki/certificates/authority.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
@@ -60,7 +60,7 @@ export async function ensureCrl(
     const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // Times in a CRL have no fractions.
     const nextUpdate = thisUpdate + (keyIsAway ? LONG_VALIDITY_MS : CRL_VALIDITY_MS);
     const number = nextCrlNumber(own.state);
-    const lines = linesOfCrl(own.state, thisUpdate);
+    const lines = crlEntries(own.state, thisUpdate);
     let signature = new Uint8Array();
     const der = await issueCrl(
       {

@@ -25,10 +25,10 @@ import type { CertificateAuthority } from './certificate-authority.ts';
 import { issuedAt } from './key-status.ts';
 import { revokeMany } from './revoke-certificate.ts';
 
-const PART_PEOPLE = 8; // A pause is obeyed after so many; enough to keep the pool that makes keys busy.
+const BATCH_SIZE = 8; // A pause is obeyed after so many; enough to keep the pool that makes keys busy.
 const ROUNDS_MAX = 3;
-const FAILURES_TOLD_MAX = 200; // An operator reads a page; the others are counted.
-const REVOKED_AT_ONCE = 990; // Ten appends.
+const REPORTED_FAILURES_MAX = 200; // An operator reads a page; the others are counted.
+const REVOKE_BATCH_SIZE = 990; // Ten appends.
 
 export interface ReissuePorts {
   readonly ca: CaPorts;
@@ -58,7 +58,8 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
     reason: 'certificates issued anew',
     atMs: nowMs(),
   });
-  const tell = (command: ReissueCommand) => execute(ledger, reissueDecider, REISSUE_STREAM, command, meta());
+  const submit = (command: ReissueCommand) =>
+    execute(ledger, reissueDecider, REISSUE_STREAM, command, meta());
 
   async function seen(): Promise<void> {
     await feed.reached((await ledger.head()).position);
@@ -75,19 +76,19 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
     const next = left.filter(({ address }) => (tries.get(address)?.count ?? 0) < ROUNDS_MAX);
     const done = people - left.length;
     if (next.length > 0 && !reissue.firstIsDone && done >= (plan.first ?? 0)) {
-      await tell({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });
+      await submit({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });
       return false;
     }
     if (next.length > 0) {
-      const stage = reissue.firstIsDone ? PART_PEOPLE : Math.min(PART_PEOPLE, (plan.first ?? 0) - done);
+      const stage = reissue.firstIsDone ? BATCH_SIZE : Math.min(BATCH_SIZE, (plan.first ?? 0) - done);
       await issueFor(reissue, next.slice(0, stage));
       return true;
     }
     if (plan.revoke !== 'never' && (await revokeOld(reissue, left))) return true;
     await authority.ensureCrl(meta());
     const failed = [...tries].map(([address, { why }]): ReissueFailure => ({ address, why }));
-    const told = failed.slice(0, FAILURES_TOLD_MAX);
-    await tell({ type: 'EndReissue', done, failed: told, cancelled: false, at: nowMs() });
+    const reported = failed.slice(0, REPORTED_FAILURES_MAX);
+    await submit({ type: 'EndReissue', done, failed: reported, cancelled: false, at: nowMs() });
     return false;
   };
 
@@ -96,11 +97,13 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
     const before = new Map(part.map(({ address, smime }) => [address, smime]));
     await Promise.all(
       part.map(async ({ address, name }) => {
-        const anew = { before: begunAt, keepKeys: plan.keepKeys };
-        const why = await authority.enrol({ address, name, atFirstNeed: true, anew }, meta()).then(
-          (result) => (result.kind === 'done' ? null : result.refusal),
-          (error: Error) => error.message,
-        );
+        const reissueOptions = { before: begunAt, keepKeys: plan.keepKeys };
+        const why = await authority
+          .enrol({ address, name, atFirstNeed: true, reissue: reissueOptions }, meta())
+          .then(
+            (result) => (result.kind === 'done' ? null : result.refusal),
+            (error: Error) => error.message,
+          );
         if (why === null) tries.delete(address);
         else tries.set(address, { count: (tries.get(address)?.count ?? 0) + 1, why });
       }),
@@ -127,7 +130,7 @@ export function reissueStep(ports: ReissuePorts): ReissueStep {
     const old = [...certificatesToRevoke(models, plan.scope, begunAt, nowMs(), issuedAt)].filter(
       ({ facts }) => !facts.addresses.some((address) => kept.has(address)),
     );
-    await revokeMany(ports.ca, old.slice(0, REVOKED_AT_ONCE), plan.reason, meta());
+    await revokeMany(ports.ca, old.slice(0, REVOKE_BATCH_SIZE), plan.reason, meta());
     return old.length > 0;
   }
 }

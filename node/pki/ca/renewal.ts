@@ -7,15 +7,15 @@ import { randomUUID } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import { type CommandMeta, errorCode, isLogAway, stepOf } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, errorCode, isLogUnavailable, stepOf } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
-import { isIssuerRevoked, smimeEquipmentOf } from './certified-keys.ts';
+import { currentSmimeKeys, isIssuerRevoked } from './certified-keys.ts';
 import type { CompanyKeyPorts } from './company-key.ts';
 import { countPostQuantum } from './effective-profile.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
-import { renewOneOpenPgp, VALIDITY_MS } from './openpgp-keys.ts';
+import { renewOpenPgpKey, VALIDITY_MS } from './openpgp-keys.ts';
 import { issuerFor, readAuthority } from './own-authority.ts';
 
 /** OpenPGP keys are renewed once a year, which leaves partners another year to replace their copy. */
@@ -38,9 +38,9 @@ export async function renewOpenPgpKeys(
     if (key?.status !== 'active' || isImported(key.facts) || !models.people.domainOf(address)) continue;
     const own = stepOf(meta, address);
     try {
-      if (await renewOneOpenPgp(ports, [openPgp.keyId], own)) renewed += 1;
+      if (await renewOpenPgpKey(ports, [openPgp.keyId], own)) renewed += 1;
     } catch (error) {
-      if (isLogAway(error)) throw error; // For all of them.
+      if (isLogUnavailable(error)) throw error; // For all of them.
       onFailure(address, (error as Error).message);
     }
   }
@@ -71,13 +71,13 @@ export async function renewPeople(
   }
   for (const { address, name, smime } of [...models.people.people()]) {
     if (renewed >= PEOPLE_MAX) break;
-    const wanted = postQuantum.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
+    const requested = postQuantum.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
     if (!smime) continue;
     const signs = models.certificates.get(smime.signature.certificate);
     const isDue = smime.notAfter < at + RENEW_BEFORE_MS || (signs && isIssuerRevoked(models, signs));
-    if (!isDue && wanted === 0) continue;
-    const good = smimeEquipmentOf(models, address, at, RENEW_BEFORE_MS);
-    if (good && (good.postQuantum?.length ?? 0) >= wanted) continue; // An imported one serves, too.
+    if (!isDue && requested === 0) continue;
+    const good = currentSmimeKeys(models, address, at, RENEW_BEFORE_MS);
+    if (good && (good.postQuantum?.length ?? 0) >= requested) continue; // An imported one serves, too.
     const request = { address, name, atFirstNeed: true };
     const why = await authority.enrol(request, { ...meta, requestId: randomUUID() }).then(
       (done) => (done.kind === 'done' ? null : done.refusal),

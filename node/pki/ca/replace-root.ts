@@ -13,7 +13,13 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { appendSurely, type CommandMeta, draftOf, loadState, stepOf } from '#node/storage/ledger/execute.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  draftOf,
+  loadState,
+  stepOf,
+} from '#node/storage/ledger/execute.ts';
 import { makeRoot, subordinate } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { readAuthority, readIssuing } from './own-authority.ts';
@@ -41,7 +47,7 @@ export async function replaceRoot(
     subordinate(ports, settings, root, p, state, meta),
   );
   const drafts: Draft[] = [];
-  for (const one of [root, ...(await Promise.all(below))]) drafts.push(...one.drafts(drafts.length));
+  for (const item of [root, ...(await Promise.all(below))]) drafts.push(...item.drafts(drafts.length));
 
   async function add<C, E extends { readonly type: string }, S>(
     decider: Decider<C, E, S, string>,
@@ -62,6 +68,6 @@ export async function replaceRoot(
   // It bears the name of the root, and is made anew when it is needed.
   const companyKey = await loadState(ledger, companyKeyDecider, COMPANY_KEY_STREAM);
   if (companyKey !== null) await add(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
-  await appendSurely(ledger, drafts, { stream: authorityStream(ROOT_AUTHORITY_ID), version: old.version });
+  await appendWithRetry(ledger, drafts, { stream: authorityStream(ROOT_AUTHORITY_ID), version: old.version });
   await ensureCrls(ports, stepOf(meta, 'lists'));
 }

@@ -6,7 +6,7 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { authoritySigner, readAuthority } from './own-authority.ts';
-import { answerRequests, type RequestPorts } from './process-certificates.ts';
+import { type RequestPorts, startCertificateIssuer } from './process-certificates.ts';
 
 const VALIDITY_DAYS = 30;
 const RENEW_BEFORE_MS = 15 * DAY_MS; // As long as no changes may be possible without anybody noticing.
@@ -16,7 +16,7 @@ export interface ResponderCertificatesOptions extends RequestPorts {
 }
 
 /** Gives the function that stops it. */
-export function keepResponderCertificates(options: ResponderCertificatesOptions): () => void {
+export function startResponderCertificates(options: ResponderCertificatesOptions): () => void {
   const { ports, models, node, folder, nowMs } = options;
   /** Not a root whose key lies in a safe. */
   const present = () =>
@@ -42,5 +42,5 @@ export function keepResponderCertificates(options: ResponderCertificatesOptions)
       return certificates.length === 0 ? null : { certificates, chain: [] };
     },
   };
-  return answerRequests(options, [responder]);
+  return startCertificateIssuer(options, [responder]);
 }

@@ -4,8 +4,8 @@
 import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { addressesOfIssuer, authoritySigner, issuerFor } from './own-authority.ts';
-import { answerRequests, type RequestPorts } from './process-certificates.ts';
+import { authoritySigner, issuerFor, issuerUrls } from './own-authority.ts';
+import { type RequestPorts, startCertificateIssuer } from './process-certificates.ts';
 
 const VALIDITY_DAYS = 90; // Renewed by itself; a stolen key is worth little for long.
 const RENEW_BEFORE_MS = 30 * DAY_MS; // As long as a gateway may stand still without anybody noticing.
@@ -16,7 +16,7 @@ export interface ServerCertificatesOptions extends RequestPorts {
 }
 
 /** Gives the function that stops it. */
-export function keepServerCertificates(options: ServerCertificatesOptions): () => void {
+export function startServerCertificates(options: ServerCertificatesOptions): () => void {
   const { ports, hostname, folders, log, nowMs } = options;
   if (!isHostName(hostname)) {
     log.warn({ hostname }, 'no certificate for STARTTLS is made: not a host name');
@@ -33,7 +33,7 @@ export function keepServerCertificates(options: ServerCertificatesOptions): () =
       const { certificate: issuer, facts } = authority;
       const request = { issuer, hostname, publicKey, validityDays: VALIDITY_DAYS, atMs: nowMs() };
       const certificate = await issueServerCertificate(
-        { ...request, ...addressesOfIssuer(authority) },
+        { ...request, ...issuerUrls(authority) },
         authoritySigner(ports, authority),
       );
       return {
@@ -42,5 +42,5 @@ export function keepServerCertificates(options: ServerCertificatesOptions): () =
       };
     },
   }));
-  return answerRequests(options, requested);
+  return startCertificateIssuer(options, requested);
 }

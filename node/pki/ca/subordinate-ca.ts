@@ -12,18 +12,18 @@ import {
   issuingDecider,
   nextAuthorityNumber,
 } from '#domain/pki/certificates/issuing.ts';
-import { breachesOfOtherIssuer } from '#node/formats/crypto/x509/authority-profile.ts';
+import { externalCaViolations } from '#node/formats/crypto/x509/authority-profile.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { schemeForKey } from '#node/formats/crypto/x509/certificate-content.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
-import { appendSurely, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, type CommandMeta, draftOf, stepOf } from '#node/storage/ledger/execute.ts';
 import { ensureAuthority, nameBelow } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { addImportDrafts, chainAbove, isAnswerTo } from './csr-response.ts';
+import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
 import { generateKey } from './generate-key.ts';
-import { listAddress, readIssuing } from './own-authority.ts';
+import { crlUrlOf, readIssuing } from './own-authority.ts';
 
 /** Its key is made here and never leaves. */
 export async function requestAuthority(
@@ -50,7 +50,7 @@ export async function requestAuthority(
   const facts = { authorityId, keyId, request: toBase64Url(request) };
   const requested = { type: 'AuthorityRequested', ...facts, at: meta.atMs } as const;
   const drafts = [draftOf(issuingDecider, ISSUING_STREAM, requested, meta, 0), draft(1)];
-  await appendSurely(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
+  await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
   return facts;
 }
 
@@ -67,14 +67,14 @@ export async function installAuthority(
   meta: CommandMeta,
 ): Promise<InstallResult> {
   const { state, version } = await readIssuing(ports);
-  const found = answerTo(state.requests, certificates);
+  const found = matchRequest(state.requests, certificates);
   if (!found) {
     const why = 'None of these certificates answers a request of this gateway: their keys are others.';
     return { kind: 'refused', why };
   }
   const { own, waiting } = found;
-  const above = chainAbove(own, certificates);
-  const breaches = breachesOfOtherIssuer(own, above[0] ?? null, meta.atMs);
+  const above = issuerChain(own, certificates);
+  const breaches = externalCaViolations(own, above[0] ?? null, meta.atMs);
   if (breaches.length > 0)
     return { kind: 'refused', why: `The certificate cannot be used: ${breaches.join('; ')}.` };
   if (!above.at(-1)?.isSelfIssued) {
@@ -91,7 +91,7 @@ export async function installAuthority(
     sha256: own.sha256,
     subject: nameText(own.subject),
     notAfter: own.notAfterMs,
-    crlUrl: listAddress(settings.crlUrl, authorityId),
+    crlUrl: crlUrlOf(settings.crlUrl, authorityId),
   };
   const at = meta.atMs;
   const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at } as const;
@@ -101,21 +101,21 @@ export async function installAuthority(
     draftOf(authorityDecider, authorityStream(authorityId), created, meta, 1),
   ];
   await addImportDrafts(ports.ledger, drafts, { own, above, keyId }, meta);
-  await appendSurely(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
+  await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
   return { kind: 'done', authorityId };
 }
 
-interface Answer {
+interface MatchedRequest {
   readonly own: X509Certificate;
   readonly waiting: AuthorityRequest;
 }
 
-function answerTo(
+function matchRequest(
   requests: readonly AuthorityRequest[],
   certificates: readonly X509Certificate[],
-): Answer | null {
+): MatchedRequest | null {
   for (const waiting of requests) {
-    const own = certificates.find((certificate) => isAnswerTo(waiting.request, certificate));
+    const own = certificates.find((certificate) => matchesCsr(waiting.request, certificate));
     if (own) return { own, waiting };
   }
   return null;

@@ -8,7 +8,7 @@ export interface FoundKeys {
   readonly openPgp: readonly Uint8Array[];
 }
 
-export type SourceAnswer =
+export type LookupResult =
   | {
       readonly kind: 'answered';
       readonly found: FoundKeys;
@@ -29,7 +29,7 @@ export type SourceAnswer =
     };
 
 /** Whom a question goes to, by what it may ask, and how long it has. */
-export interface Asking {
+export interface LookupRequest {
   readonly fetch: FetchPort;
   /** Canonical. */
   readonly address: string;
@@ -39,19 +39,19 @@ export interface Asking {
 }
 
 /** A key with many subkeys has some 20 KB; a server may have several of one person, with signatures of others. */
-export const ANSWER_BYTES_MAX = 2 * 1024 * 1024;
+export const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 
-export const nothing: SourceAnswer = { kind: 'answered', found: { certificates: [], openPgp: [] } };
+export const NOT_FOUND: LookupResult = { kind: 'answered', found: { certificates: [], openPgp: [] } };
 
-export const openPgpFile = (bytes: Uint8Array): SourceAnswer => {
-  return bytes.length === 0 ? nothing : { kind: 'answered', found: { certificates: [], openPgp: [bytes] } };
+export const openPgpFile = (bytes: Uint8Array): LookupResult => {
+  return bytes.length === 0 ? NOT_FOUND : { kind: 'answered', found: { certificates: [], openPgp: [bytes] } };
 };
 
-export function failed({ kind, detail }: FetchFailure): SourceAnswer {
+export function failed({ kind, detail }: FetchFailure): LookupResult {
   return { kind: kind === 'refused' || kind === 'too-large' ? 'refused' : 'silent', why: detail };
 }
 
-export function badStatus({ status, retryAtMs }: { status: number; retryAtMs?: number }): SourceAnswer {
+export function badStatus({ status, retryAtMs }: { status: number; retryAtMs?: number }): LookupResult {
   return {
     kind: 'silent',
     why: `HTTP status ${status}`,
@@ -66,7 +66,7 @@ export function isWebPage(bytes: Uint8Array): boolean {
   return /^\s*</.test(body.toString('utf8', 0, 1024)) && !body.includes('-----BEGIN PGP PUBLIC KEY BLOCK');
 }
 
-export function partsOf(address: string): { readonly local: string; readonly domain: string } {
+export function splitAddress(address: string): { readonly local: string; readonly domain: string } {
   const at = address.lastIndexOf('@');
   return { local: address.slice(0, at), domain: address.slice(at + 1) };
 }

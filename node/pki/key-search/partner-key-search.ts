@@ -1,7 +1,7 @@
 /**
  * Asks key servers and directories about partners whose key is not known, and remembers what they said.
  *
- * An answer is remembered for ASKED_MS. A server that fails gets no requests for a minute, or as its `Retry-After` says; until
+ * An answer is remembered for CACHE_MS. A server that fails gets no requests for a minute, or as its `Retry-After` says; until
  * then every lookup reports that failure at once. An answer that comes too late for its message is kept for the next attempt.
  */
 
@@ -17,27 +17,27 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { nothing, type SourceAnswer } from './lookup-result.ts';
-import { askSource, isKeyServer } from './sources.ts';
+import { type LookupResult, NOT_FOUND } from './lookup-result.ts';
+import { isKeyServer, querySource } from './sources.ts';
 
-const ASKED_MS = 3_600_000; // A partner who is told to publish his key is written to again within the hour.
+const CACHE_MS = 3_600_000; // A partner who is told to publish his key is written to again within the hour.
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.
 const RETRY_WAIT_MS = 2000; // Messages that wait for a failing server must not occupy the workers.
-const NEWS_MS = 20 * ASKED_MS; // With the time until a key comes round, a partner's revocation reaches us within a day.
+const REFRESH_MS = 20 * CACHE_MS; // With the time until a key comes round, a partner's revocation reaches us within a day.
 const REQUEST_MS = 60_000; // Longer than a message waits: a slow server's answer serves the next attempt.
-const REFRESH_RETRY_MS = 60_000; // Doubles with each failed refresh, up to ASKED_MS.
-const DIRECTORY_KNOWN_MS = 72 * ASKED_MS; // An outage over a weekend. After that the directory may have been given up.
+const REFRESH_RETRY_MS = 60_000; // Doubles with each failed refresh, up to CACHE_MS.
+const DIRECTORY_KNOWN_MS = 72 * CACHE_MS; // An outage over a weekend. After that the directory may have been given up.
 const ENTRIES_MAX = 50_000; // Addresses of a busy hour; an entry is some hundred octets.
 
-type Failure = Exclude<SourceAnswer, { kind: 'answered' }>;
+type Failure = Exclude<LookupResult, { kind: 'answered' }>;
 
-interface Asked {
+interface CacheEntry {
   /** Until then nobody asks again, and an answer that was not used serves. */
   untilMs: number;
   /** In progress, failed, or not used yet. */
-  answer: Promise<SourceAnswer> | null;
+  answer: Promise<LookupResult> | null;
   /** In words, for the trace. */
-  said: Message;
+  summary: Message;
   /** Of the keys that a mail has had already: the same again are no news. */
   seen: string;
 }
@@ -66,17 +66,17 @@ export interface PartnerKeySearch {
    * `silent` when it has said nothing after `withinMs`; it may still answer, for the next mail. The same answer is given
    * until it is `used`: a mail that has to try again needs it once more.
    */
-  ask(source: string, address: string, withinMs: number): Promise<SourceAnswer>;
+  ask(source: string, address: string, withinMs: number): Promise<LookupResult>;
   /** What was found is recorded, or was of no use. */
   used(source: string, address: string): void;
   /** What was said about this address lately; empty: nobody was asked. */
-  saidOf(address: string): Reason;
+  summaryFor(address: string): Reason;
   /** For a mail that waits: asks whoever is to be asked again; true when there is something to look at. */
-  hasNews(address: string, methods: readonly SignMethod[]): Promise<boolean>;
+  hasNewKeys(address: string, methods: readonly SignMethod[]): Promise<boolean>;
 }
 
 export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): PartnerKeySearch {
-  const asked = new Map<string, Asked>();
+  const cache = new Map<string, CacheEntry>();
   const paused = new Map<string, { readonly untilMs: number; readonly failure: Failure }>();
   const refreshed = new Map<
     string,
@@ -94,67 +94,67 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     kind === 'wkd' || kind === 'dane' ? `${name}\n${address.slice(address.lastIndexOf('@') + 1)}` : name;
 
   /** One request, unless the server is paused. Key servers limit lookups by address and by fingerprint separately. */
-  async function request(source: KeySource, address: string, fingerprint?: string): Promise<SourceAnswer> {
+  async function request(source: KeySource, address: string, fingerprint?: string): Promise<LookupResult> {
     const server = serverOf(source, address);
     const limited = fingerprint ? `${server}\nby fingerprint` : server;
     const pause = paused.get(limited);
     if (pause && pause.untilMs > nowMs()) return { ...pause.failure, retryAtMs: pause.untilMs };
     const { waitMs } = search();
-    const running = askSource(source, keys, { fetch, address, fingerprint, timeoutMs: REQUEST_MS }).catch(
-      (error: Error): SourceAnswer => ({ kind: 'silent', why: error.message }),
+    const running = querySource(source, keys, { fetch, address, fingerprint, timeoutMs: REQUEST_MS }).catch(
+      (error: Error): LookupResult => ({ kind: 'silent', why: error.message }),
     );
     if ((await within(waitMs, running)) === null)
       updatePause(limited, { kind: 'silent', why: `no answer within ${waitMs} ms` });
-    const answer = withOutage(server, await running);
-    updatePause(limited, answer);
-    return answer;
+    const response = withOutage(server, await running);
+    updatePause(limited, response);
+    return response;
   }
 
-  function updatePause(server: string, answer: SourceAnswer): void {
+  function updatePause(server: string, response: LookupResult): void {
     // Requests that were already in flight do not cancel a `Retry-After`.
     const pause = paused.get(server);
     if (pause?.failure.retryAtMs !== undefined && pause.untilMs > nowMs()) return;
-    if (answer.kind === 'silent' && !answer.isIsolated)
-      remember(paused, server, { untilMs: retryTime(nowMs(), answer.retryAtMs), failure: answer });
+    if (response.kind === 'silent' && !response.isIsolated)
+      remember(paused, server, { untilMs: retryTime(nowMs(), response.retryAtMs), failure: response });
     else paused.delete(server);
   }
 
   /** A closed port or a wrong certificate does not mean "no key" at a Web Key Directory that has served keys recently. */
-  function withOutage(server: string, answer: SourceAnswer): SourceAnswer {
-    if (hasKeys(answer)) remember(servedAtMs, server, nowMs());
+  function withOutage(server: string, response: LookupResult): LookupResult {
+    if (hasKeys(response)) remember(servedAtMs, server, nowMs());
     const isKnown = nowMs() - (servedAtMs.get(server) ?? Number.NEGATIVE_INFINITY) < DIRECTORY_KNOWN_MS;
-    return isKnown && answer.kind === 'answered' && answer.isUnreachable
-      ? { kind: 'silent', why: `${answer.note}, although it served keys recently` }
-      : answer;
+    return isKnown && response.kind === 'answered' && response.isUnreachable
+      ? { kind: 'silent', why: `${response.note}, although it served keys recently` }
+      : response;
   }
 
   function isOpen(source: KeySource, address: string): boolean {
-    const before = asked.get(keyOf(source.name, address));
+    const before = cache.get(keyOf(source.name, address));
     return !before || before.untilMs <= nowMs() || before.answer !== null;
   }
 
   const dueFor = (address: string, methods: readonly SignMethod[]): KeySource[] =>
     sourcesFor(search(), address, methods).filter((source) => isOpen(source, address));
 
-  function begin(source: KeySource, address: string): Asked {
+  function begin(source: KeySource, address: string): CacheEntry {
     const key = keyOf(source.name, address);
-    const before = asked.get(key);
+    const before = cache.get(key);
     if (before && before.untilMs > nowMs()) return before;
-    const answer = request(source, address).then((said) => {
-      entry.said = describeAnswer(source.name, said);
-      if (said.kind !== 'answered') entry.untilMs = retryTime(nowMs(), said.retryAtMs);
-      else if (said.incomplete) entry.untilMs = retryTime(nowMs());
-      else entry.untilMs = nowMs() + (said.note ? NO_DIRECTORY_MS : ASKED_MS);
-      if (isComplete(said) && !hasKeys(said)) entry.answer = null;
-      return said;
+    const response = request(source, address).then((result) => {
+      entry.summary = describeAnswer(source.name, result);
+      if (result.kind !== 'answered') entry.untilMs = retryTime(nowMs(), result.retryAtMs);
+      else if (result.incomplete) entry.untilMs = retryTime(nowMs());
+      else entry.untilMs = nowMs() + (result.note ? NO_DIRECTORY_MS : CACHE_MS);
+      if (isComplete(result) && !hasKeys(result)) entry.answer = null;
+      return result;
     });
-    const entry: Asked = {
-      untilMs: nowMs() + ASKED_MS,
-      answer,
-      said: reason('lookup.pending', { source: source.name }),
+    const entry: CacheEntry = {
+      untilMs: nowMs() + CACHE_MS,
+      answer: response,
+      summary: reason('lookup.pending', { source: source.name }),
       seen: before?.seen ?? '',
     };
-    remember(asked, key, entry);
+    remember(cache, key, entry);
     return entry;
   }
 
@@ -163,21 +163,21 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     const key = `${keyOf(source.name, byFingerprint ? '' : address)}\n${fingerprint}`;
     const before = refreshed.get(key);
     if (before && before.untilMs > nowMs()) return [];
-    const answer = await request(source, address, byFingerprint ? fingerprint : undefined);
+    const response = await request(source, address, byFingerprint ? fingerprint : undefined);
     if (
-      answer.kind !== 'answered' ||
-      answer.note ||
-      (answer.incomplete && answer.found.openPgp.length === 0)
+      response.kind !== 'answered' ||
+      response.note ||
+      (response.incomplete && response.found.openPgp.length === 0)
     ) {
       // With few keys, each one comes round every few seconds.
       const { seen = '', failures = 0 } = before ?? {};
-      const untilMs = nowMs() + Math.min(REFRESH_RETRY_MS * 2 ** failures, ASKED_MS);
+      const untilMs = nowMs() + Math.min(REFRESH_RETRY_MS * 2 ** failures, CACHE_MS);
       remember(refreshed, key, { untilMs, seen, failures: failures + 1 });
       return [];
     }
-    const seen = digestOf(answer);
-    const done = (): void => remember(refreshed, key, { untilMs: nowMs() + NEWS_MS, seen });
-    const files = answer.found.openPgp;
+    const seen = digestOf(response);
+    const done = (): void => remember(refreshed, key, { untilMs: nowMs() + REFRESH_MS, seen });
+    const files = response.found.openPgp;
     if (files.length > 0 && seen !== before?.seen) return [{ source: source.name, files, done }];
     done();
     return [];
@@ -197,35 +197,37 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     },
     async ask(name, recipient, withinMs) {
       const address = known(recipient);
-      const source = search().sources.find((one) => one.name === name);
+      const source = search().sources.find((item) => item.name === name);
       if (!source) return { kind: 'refused', why: 'it was removed meanwhile' };
       const entry = begin(source, address);
-      if (!entry.answer) return nothing; // Another message has used the answer meanwhile.
+      if (!entry.answer) return NOT_FOUND; // Another message has used the answer meanwhile.
       const waitMs = paused.has(serverOf(source, address)) ? Math.min(withinMs, RETRY_WAIT_MS) : withinMs;
       const late = wait(waitMs, { kind: 'silent', why: 'no answer in time' } as const, { ref: false });
-      const answer = await Promise.race([entry.answer, late]);
-      if (answer.kind === 'answered') entry.seen = digestOf(answer);
-      return answer;
+      const response = await Promise.race([entry.answer, late]);
+      if (response.kind === 'answered') entry.seen = digestOf(response);
+      return response;
     },
     used(name, recipient) {
-      const entry = asked.get(keyOf(name, known(recipient)));
+      const entry = cache.get(keyOf(name, known(recipient)));
       // Not a failure or a new request that has taken the place of the answer meanwhile.
-      if (entry?.said.code === 'lookup.found') entry.answer = null;
+      if (entry?.summary.code === 'lookup.found') entry.answer = null;
     },
-    saidOf(recipient) {
+    summaryFor(recipient) {
       const address = known(recipient);
-      return joinReasons(search().sources.flatMap(({ name }) => asked.get(keyOf(name, address))?.said ?? []));
+      return joinReasons(
+        search().sources.flatMap(({ name }) => cache.get(keyOf(name, address))?.summary ?? []),
+      );
     },
-    async hasNews(recipient, methods) {
+    async hasNewKeys(recipient, methods) {
       const address = known(recipient);
-      const asking = dueFor(address, methods).map(async (source) => {
+      const lookup = dueFor(address, methods).map(async (source) => {
         const entry = begin(source, address);
-        const answer = entry.answer && (await within(search().waitMs, entry.answer));
-        const isNew = answer !== null && hasKeys(answer) && digestOf(answer) !== entry.seen;
-        if (!isNew && answer && isComplete(answer)) entry.answer = null;
+        const response = entry.answer && (await within(search().waitMs, entry.answer));
+        const isNew = response !== null && hasKeys(response) && digestOf(response) !== entry.seen;
+        if (!isNew && response && isComplete(response)) entry.answer = null;
         return isNew;
       });
-      return (await Promise.all(asking)).some(Boolean);
+      return (await Promise.all(lookup)).some(Boolean);
     },
   };
 }
@@ -237,24 +239,26 @@ function remember<T>(all: Map<string, T>, key: string, value: T): void {
   if (all.size > ENTRIES_MAX) all.delete(all.keys().next().value as string);
 }
 
-function hasKeys(answer: SourceAnswer): boolean {
-  return answer.kind === 'answered' && answer.found.certificates.length + answer.found.openPgp.length > 0;
+function hasKeys(response: LookupResult): boolean {
+  return (
+    response.kind === 'answered' && response.found.certificates.length + response.found.openPgp.length > 0
+  );
 }
 
-function digestOf(answer: SourceAnswer): string {
-  if (answer.kind !== 'answered') return '';
+function digestOf(response: LookupResult): string {
+  if (response.kind !== 'answered') return '';
   const hash = createHash('sha256');
-  for (const file of [...answer.found.certificates, ...answer.found.openPgp]) hash.update(file);
+  for (const file of [...response.found.certificates, ...response.found.openPgp]) hash.update(file);
   return hash.digest('base64');
 }
 
-const isComplete = (answer: SourceAnswer): boolean => answer.kind === 'answered' && !answer.incomplete;
+const isComplete = (response: LookupResult): boolean => response.kind === 'answered' && !response.incomplete;
 
-function describeAnswer(source: string, answer: SourceAnswer): Message {
-  if (answer.kind !== 'answered') return reason('lookup.failed', { source, detail: answer.why });
-  if (answer.incomplete) return reason('lookup.incomplete', { source, detail: answer.incomplete });
-  if (hasKeys(answer)) return reason('lookup.found', { source });
-  return answer.note
-    ? reason('lookup.notFoundBecause', { source, detail: answer.note })
+function describeAnswer(source: string, response: LookupResult): Message {
+  if (response.kind !== 'answered') return reason('lookup.failed', { source, detail: response.why });
+  if (response.incomplete) return reason('lookup.incomplete', { source, detail: response.incomplete });
+  if (hasKeys(response)) return reason('lookup.found', { source });
+  return response.note
+    ? reason('lookup.notFoundBecause', { source, detail: response.note })
     : reason('lookup.notFound', { source });
 }

@@ -15,73 +15,82 @@ import type {
   FetchFailure,
 } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
-import type { Asking, SourceAnswer } from './lookup-result.ts';
+import type { LookupRequest, LookupResult } from './lookup-result.ts';
 import {
-  ANSWER_BYTES_MAX,
   badStatus,
   failed,
   isWebPage,
-  nothing,
+  NOT_FOUND,
   openPgpFile,
-  partsOf,
+  RESPONSE_BYTES_MAX,
+  splitAddress,
 } from './lookup-result.ts';
 
 /** No HTTPS service for this name: a closed port, no TLS, or the certificate of a parked site. */
 const NO_SERVICE = /ECONNREFUSED|EPROTO|ERR_SSL_|CERT_ALTNAME_INVALID|DEPTH_ZERO_SELF_SIGNED/;
 /** The server sent no CA certificate, as carelessly configured web servers do. */
 const NO_CHAIN = 'UNABLE_TO_VERIFY_LEAF_SIGNATURE';
-const NAME_THE_CA = 'if a proxy or firewall inspects TLS, put its CA in fetch.tlsCaFile';
+const CA_HINT = 'if a proxy or firewall inspects TLS, put its CA in fetch.tlsCaFile';
 /** How web firewalls block a client: AWS WAF also with 202 (challenge) and 405 (CAPTCHA), ModSecurity often with 406. */
 const BLOCKED = [202, 403, 405, 406, 418, 451];
 
 type Request = (url: string, options?: Partial<ExchangeRequest>) => Promise<ExchangeResult>;
 
-export async function askWebDirectory({ fetch, address, timeoutMs }: Asking): Promise<SourceAnswer> {
-  const { local, domain } = partsOf(address);
-  if (domain.startsWith('[')) return nothing; // An address literal.
+export async function queryWkd({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
+  const { local, domain } = splitAddress(address);
+  if (domain.startsWith('[')) return NOT_FOUND; // An address literal.
   const file = `hu/${wkdName(local)}?l=${encodeURIComponent(local)}`;
   const request: Request = (url, options) =>
-    fetch.exchange({ method: 'GET', url, headers: {}, timeoutMs, bytesMax: ANSWER_BYTES_MAX, ...options });
+    fetch.exchange({ method: 'GET', url, headers: {}, timeoutMs, bytesMax: RESPONSE_BYTES_MAX, ...options });
   const advanced = `https://openpgpkey.${domain}/.well-known/openpgpkey/${domain}/${file}`;
-  const end = await request(advanced);
-  if (end.kind === 'ok' || !(end.isNoName || end.code === 'EUNRESOLVED' || end.code === 'EAI_AGAIN'))
-    return answerOf(end, advanced, request);
+  const response = await request(advanced);
+  if (
+    response.kind === 'ok' ||
+    !(response.isNoName || response.code === 'EUNRESOLVED' || response.code === 'EAI_AGAIN')
+  )
+    return wkdResult(response, advanced, request);
   const direct = `https://${domain}/.well-known/openpgpkey/${file}`;
-  const answer = await answerOf(await request(direct), direct, request);
+  const result = await wkdResult(await request(direct), direct, request);
   // After a DNS failure the first host may exist, so only a key settles the matter.
   const isSettled =
-    end.code !== 'EAI_AGAIN' || (answer.kind === 'answered' && answer.found.openPgp.length > 0);
-  return isSettled ? answer : failed(end);
+    response.code !== 'EAI_AGAIN' || (result.kind === 'answered' && result.found.openPgp.length > 0);
+  return isSettled ? result : failed(response);
 }
 
-const noDirectory = (why: string): SourceAnswer & { kind: 'answered' } => ({
+const noDirectory = (why: string): LookupResult & { kind: 'answered' } => ({
   kind: 'answered',
   found: { certificates: [], openPgp: [] },
   note: `no Web Key Directory: ${why}`,
 });
 
-async function answerOf(end: ExchangeResult, url: string, request: Request): Promise<SourceAnswer> {
-  if (end.kind !== 'ok') return answerToFailure(end, url, request);
-  const { status, bytes } = end;
+async function wkdResult(response: ExchangeResult, url: string, request: Request): Promise<LookupResult> {
+  if (response.kind !== 'ok') return wkdFailureResult(response, url, request);
+  const { status, bytes } = response;
   if (status === 200) return isWebPage(bytes) ? noDirectory('a web page') : openPgpFile(bytes);
   if (BLOCKED.includes(status)) {
     // Many sites deny paths that start with a dot. A firewall that blocks the gateway blocks the home page too.
     const home = await request(new URL('/', url).href, { method: 'HEAD' });
-    return home.kind === 'ok' && home.status === 200 ? noDirectory(`status ${status}`) : badStatus(end);
+    return home.kind === 'ok' && home.status === 200 ? noDirectory(`status ${status}`) : badStatus(response);
   }
-  return status === 408 || status === 429 || status >= 500 || isRedirect(status) ? badStatus(end) : nothing;
+  return status === 408 || status === 429 || status >= 500 || isRedirect(status)
+    ? badStatus(response)
+    : NOT_FOUND;
 }
 
-async function answerToFailure(end: FetchFailure, url: string, request: Request): Promise<SourceAnswer> {
-  if (end.isNoName) return nothing;
-  if (end.kind === 'timeout') return failed(end);
-  if (end.kind === 'too-large') return noDirectory(end.detail);
+async function wkdFailureResult(
+  response: FetchFailure,
+  url: string,
+  request: Request,
+): Promise<LookupResult> {
+  if (response.isNoName) return NOT_FOUND;
+  if (response.kind === 'timeout') return failed(response);
+  if (response.kind === 'too-large') return noDirectory(response.detail);
   // Did the named host fail, or one that it redirects to?
   const first = await request(url, { redirects: 'none' });
   if (first.kind === 'ok') {
     const target = URL.parse(first.headers.location?.[0] ?? '', url);
     const isCatchAll = isRedirect(first.status) && target?.pathname === '/';
-    return isCatchAll ? noDirectory('a redirect to a home page') : failed(end);
+    return isCatchAll ? noDirectory('a redirect to a home page') : failed(response);
   }
   const { kind, code = '', detail, isProxied } = first;
   // On the host that exists only for the directory, an expired certificate is an outage.
@@ -89,7 +98,7 @@ async function answerToFailure(end: FetchFailure, url: string, request: Request)
   if (kind === 'refused' || isNeglected || NO_SERVICE.test(code) || (code === NO_CHAIN && !isProxied))
     return { ...noDirectory(detail), isUnreachable: true };
   // Behind TLS inspection every directory has a certificate from an unknown CA.
-  return failed(isUnknownCa(code) ? { ...first, detail: `${detail}; ${NAME_THE_CA}` } : end);
+  return failed(isUnknownCa(code) ? { ...first, detail: `${detail}; ${CA_HINT}` } : response);
 }
 
 const isRedirect = (status: number): boolean => status >= 300 && status < 400;
@@ -104,38 +113,38 @@ interface Server {
   readonly authority: string | null;
 }
 
-export function askHkp(server: Server, asking: Asking): Promise<SourceAnswer> {
-  const { address, fingerprint } = asking;
+export function queryHkp(server: Server, lookup: LookupRequest): Promise<LookupResult> {
+  const { address, fingerprint } = lookup;
   const search = fingerprint ? `0x${fingerprint.toUpperCase()}` : encodeURIComponent(address);
   const query = `op=get&options=mr&exact=on&search=${search}`;
-  return ask(`${webAddress(server.server)}/pks/lookup?${query}`, server, asking);
+  return send(`${webAddress(server.server)}/pks/lookup?${query}`, server, lookup);
 }
 
-function askVerifyingServer(server: Server, asking: Asking): Promise<SourceAnswer> {
-  const { address, fingerprint } = asking;
+function queryVks(server: Server, lookup: LookupRequest): Promise<LookupResult> {
+  const { address, fingerprint } = lookup;
   const path = fingerprint
     ? `by-fingerprint/${fingerprint.toUpperCase()}`
     : `by-email/${encodeURIComponent(address)}`;
-  return ask(`${webAddress(server.server)}/vks/v1/${path}`, server, asking);
+  return send(`${webAddress(server.server)}/vks/v1/${path}`, server, lookup);
 }
 
-async function ask(url: string, { authority }: Server, asking: Asking): Promise<SourceAnswer> {
-  const end = await asking.fetch.exchange({
+async function send(url: string, { authority }: Server, lookup: LookupRequest): Promise<LookupResult> {
+  const response = await lookup.fetch.exchange({
     method: 'GET',
     url,
     headers: {},
     trust: authority ?? undefined,
-    timeoutMs: asking.timeoutMs,
-    bytesMax: ANSWER_BYTES_MAX,
+    timeoutMs: lookup.timeoutMs,
+    bytesMax: RESPONSE_BYTES_MAX,
   });
-  if (end.kind !== 'ok') return failed(end);
-  if (end.status === 404 || end.status === 410) return nothing;
+  if (response.kind !== 'ok') return failed(response);
+  if (response.status === 404 || response.status === 410) return NOT_FOUND;
   // The server rejects this request, not all of them.
-  if (end.status === 400) return { kind: 'refused', why: 'HTTP status 400' };
-  if (end.status !== 200) return badStatus(end);
-  return isWebPage(end.bytes)
+  if (response.status === 400) return { kind: 'refused', why: 'HTTP status 400' };
+  if (response.status !== 200) return badStatus(response);
+  return isWebPage(response.bytes)
     ? { kind: 'silent', why: 'it answers with a web page' }
-    : openPgpFile(end.bytes);
+    : openPgpFile(response.bytes);
 }
 
 /** `hkps` is HTTPS on its usual port, `hkp` HTTP on a port of its own. */
@@ -154,19 +163,19 @@ const OPENPGPKEY = 61;
 const SMIMEA = 53;
 const NAME_OCTETS = 28; // RFC 7929 §3, RFC 8162 §3: a label has 63 letters at most.
 
-async function askDnsKeys({ fetch, address, timeoutMs }: Asking): Promise<SourceAnswer> {
-  const { local, domain } = partsOf(address);
+async function queryDane({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
+  const { local, domain } = splitAddress(address);
   // The standard leaves upper case as it is; whoever publishes names people in lower case.
   const name = createHash('sha256')
     .update(local.toLowerCase())
     .digest()
     .subarray(0, NAME_OCTETS)
     .toString('hex');
-  const ask = (type: number, label: string): Promise<DnsResult> =>
+  const send = (type: number, label: string): Promise<DnsResult> =>
     fetch.askDns({ type, name: `${name}.${label}.${domain}`, timeoutMs });
-  const [openPgp, smime] = await Promise.all([ask(OPENPGPKEY, '_openpgpkey'), ask(SMIMEA, '_smimecert')]);
+  const [openPgp, smime] = await Promise.all([send(OPENPGPKEY, '_openpgpkey'), send(SMIMEA, '_smimecert')]);
   const records = [openPgp, smime].map(validated);
-  const failure = [openPgp, smime].find((end) => end.kind !== 'ok');
+  const failure = [openPgp, smime].find((response) => response.kind !== 'ok');
   if (failure && records.every((some) => some.length === 0)) return failed(failure);
   const [keys = [], certificates = []] = records;
   return {
@@ -176,8 +185,8 @@ async function askDnsKeys({ fetch, address, timeoutMs }: Asking): Promise<Source
   };
 }
 
-const validated = (end: DnsResult): readonly Uint8Array[] =>
-  end.kind === 'ok' && end.validated ? end.records : [];
+const validated = (response: DnsResult): readonly Uint8Array[] =>
+  response.kind === 'ok' && response.validated ? response.records : [];
 
 function certificateOf(record: Uint8Array): Uint8Array | null {
   const [usage, selector, matching] = record;
@@ -196,11 +205,11 @@ const USUAL_FILTER = '(|(mail=%a)(proxyAddresses=smtp:%a)(gpgMailbox=%a)(pgpUser
 type Directory = Extract<KeySource, { kind: 'ldap' }>;
 
 /** `password`: of `user`, in clear. */
-async function askDirectory(
+async function queryLdap(
   directory: Directory,
   password: string | null,
-  { fetch, address, timeoutMs }: Asking,
-): Promise<SourceAnswer> {
+  { fetch, address, timeoutMs }: LookupRequest,
+): Promise<LookupResult> {
   const { server, startTls, authority, user } = directory;
   const common = {
     server: server.replace(/\/$/, ''),
@@ -208,40 +217,48 @@ async function askDirectory(
     trust: authority ?? undefined,
     user: user ? { dn: user.dn, password: password ?? '' } : undefined,
     timeoutMs,
-    bytesMax: ANSWER_BYTES_MAX,
+    bytesMax: RESPONSE_BYTES_MAX,
     entriesMax: ENTRIES_MAX,
   } satisfies Partial<DirectorySearch>;
   const base = await baseOf(directory.base, common, fetch);
   if (typeof base !== 'string') return failed(base);
   const filter = (directory.filter || USUAL_FILTER).replaceAll('%a', () => filterText(address));
-  const end = await fetch.searchDirectory({ ...common, base, scope: 'sub', filter, attributes: ATTRIBUTES });
-  if (end.kind !== 'ok') return failed(end);
+  const response = await fetch.searchDirectory({
+    ...common,
+    base,
+    scope: 'sub',
+    filter,
+    attributes: ATTRIBUTES,
+  });
+  if (response.kind !== 'ok') return failed(response);
   const values = (names: readonly string[]): Uint8Array[] =>
-    end.entries.flatMap(({ attributes }: DirectoryEntry) => names.flatMap((name) => attributes[name] ?? []));
+    response.entries.flatMap(({ attributes }: DirectoryEntry) =>
+      names.flatMap((name) => attributes[name] ?? []),
+    );
   return { kind: 'answered', found: { certificates: values(CERTIFICATES), openPgp: values(['pgpkey']) } };
 }
 
 /** Whether it can be asked for an OpenPGP key by fingerprint. */
 export const isKeyServer = ({ kind }: KeySource): boolean => kind === 'hkp' || kind === 'vks';
 
-export async function askSource(
+export async function querySource(
   source: KeySource,
   keys: Pick<KeysPort, 'openToken'>,
-  asking: Asking,
-): Promise<SourceAnswer> {
+  lookup: LookupRequest,
+): Promise<LookupResult> {
   switch (source.kind) {
     case 'wkd':
-      return askWebDirectory(asking);
+      return queryWkd(lookup);
     case 'dane':
-      return askDnsKeys(asking);
+      return queryDane(lookup);
     case 'hkp':
-      return askHkp(source, asking);
+      return queryHkp(source, lookup);
     case 'vks':
-      return askVerifyingServer(source, asking);
+      return queryVks(source, lookup);
     case 'ldap': {
       const token = source.user?.password ?? null;
       const password = token && (await keys.openToken({ purpose: 'server-password', token }));
-      return askDirectory(source, password && Buffer.from(password).toString('utf8'), asking);
+      return queryLdap(source, password && Buffer.from(password).toString('utf8'), lookup);
     }
   }
 }

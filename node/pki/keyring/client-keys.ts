@@ -11,7 +11,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { encryptionCertificate, encryptionKey, type Judge } from './encryption-keys.ts';
+import { type EncryptionValidator, encryptionCertificate, encryptionKey } from './encryption-keys.ts';
 
 const NO_CLIENT_KEY = reason('cause.noClientKey');
 
@@ -19,25 +19,27 @@ const NO_CLIENT_KEY = reason('cause.noClientKey');
 export async function clientKeysOf(
   models: ReadModels,
   address: string,
-  judge: Judge,
+  validator: EncryptionValidator,
   nowMs: number,
 ): Promise<ClientKeys> {
   const names = models.reach.namesOf(address);
-  const own = await keysOf(models, names.slice(0, 1), judge, nowMs);
-  return names.length === 1 || own.certificate || own.openPgpKey ? own : keysOf(models, names, judge, nowMs);
+  const own = await keysOf(models, names.slice(0, 1), validator, nowMs);
+  return names.length === 1 || own.certificate || own.openPgpKey
+    ? own
+    : keysOf(models, names, validator, nowMs);
 }
 
 async function keysOf(
   models: ReadModels,
   names: readonly string[],
-  judge: Judge,
+  validator: EncryptionValidator,
   nowMs: number,
 ): Promise<ClientKeys> {
   const assigned = names.flatMap((name) => models.reach.keysFor(name, false));
   const certificates = clientCertificates(models, names, assigned);
   const certificate =
     certificates.length > 0
-      ? await encryptionCertificate(certificates, judge, nowMs)
+      ? await encryptionCertificate(certificates, validator, nowMs)
       : { found: null, why: NO_CLIENT_KEY };
   const keys = clientOpenPgpKeys(models, names, assigned);
   const openPgp = keys.length > 0 ? encryptionKey(keys, nowMs) : { found: null, why: NO_CLIENT_KEY };
@@ -72,7 +74,7 @@ function clientCertificates(
     ...named.filter(({ trust }) => trust === 'trusted'),
     ...given,
   ];
-  const once = new Map(all.map((one) => [one.facts.sha256, one]));
+  const once = new Map(all.map((item) => [item.facts.sha256, item]));
   return [...once.values()].filter(
     ({ facts }) => !facts.usages.includes('ca') && ownKeyFor(models, facts) === null,
   );
@@ -90,6 +92,6 @@ function clientOpenPgpKeys(
     return isFit ? [{ ...known, status: 'trusted', importedAtMs: since }] : [];
   });
   const all = [...named.filter(({ status }) => status === 'trusted'), ...given];
-  const once = new Map(all.map((one) => [one.fingerprint, one]));
+  const once = new Map(all.map((item) => [item.fingerprint, item]));
   return [...once.values()].filter(({ fingerprint }) => models.ownKeys.ofFingerprint(fingerprint) === null);
 }

@@ -7,7 +7,7 @@ import type { FailedLookup } from '#domain/policy/facts.ts';
 import { type Reason, reason, reasonList, uniqueReasons } from '#domain/policy/reasons.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
-import { type CertificateJudge, LookupFailed } from '#node/pki/validation/port.ts';
+import { type CertificateValidator, LookupFailed } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { AssignedKey } from '#projections/reach.ts';
@@ -32,15 +32,19 @@ async function firstFound(
 ): Promise<Found> {
   const all = models.reach.namesOf(address);
   const names = hasKeyOfItsOwn(models, address, nowMs) ? all.slice(0, 1) : all;
-  const whys: Reason[] = [];
+  const reasons: Reason[] = [];
   let unchecked: FailedLookup | undefined;
   for (const [index, name] of names.entries()) {
     const found = await find(name, models.reach.keysFor(name, index === all.length - 1));
     if (found.found) return found;
-    whys.push(found.why);
+    reasons.push(found.why);
     unchecked ??= found.unchecked;
   }
-  return { found: null, why: reasonList(uniqueReasons(whys)), ...(unchecked !== undefined && { unchecked }) };
+  return {
+    found: null,
+    why: reasonList(uniqueReasons(reasons)),
+    ...(unchecked !== undefined && { unchecked }),
+  };
 }
 
 function hasKeyOfItsOwn({ certificates, partnerKeys }: ReadModels, address: string, nowMs: number): boolean {
@@ -55,13 +59,13 @@ function hasKeyOfItsOwn({ certificates, partnerKeys }: ReadModels, address: stri
   );
 }
 
-export type Judge = Pick<CertificateJudge, 'mayEncrypt' | 'isRevoked'>;
+export type EncryptionValidator = Pick<CertificateValidator, 'mayEncrypt' | 'isRevoked'>;
 
 /** The certificate to encrypt to. */
 export function certificateFor(
   models: ReadModels,
   address: string,
-  judge: Judge,
+  validator: EncryptionValidator,
   nowMs: number,
 ): Promise<Found> {
   return firstFound(models, address, nowMs, async (name, assigned) => {
@@ -73,12 +77,13 @@ export function certificateFor(
       if (known.trust === 'trusted' && isIn(named, known)) return [];
       return [{ ...known, trust: 'trusted', trustSince: since }]; // Whoever assigns it vouches for it.
     });
-    const others = named.filter((one) => !isIn(vouched, one));
+    const others = named.filter((item) => !isIn(vouched, item));
     const known = [...others, ...vouched];
-    if (!prefersPostQuantum(models.partners.inForce(name))) return encryptionCertificate(known, judge, nowMs);
+    if (!prefersPostQuantum(models.partners.inForce(name)))
+      return encryptionCertificate(known, validator, nowMs);
     const first = known.filter(({ facts }) => isPostQuantum(readCertificate(fromBase64Url(facts.der)).spki));
-    const found = await encryptionCertificate(first, judge, nowMs);
-    return found.found ? found : encryptionCertificate(known, judge, nowMs);
+    const found = await encryptionCertificate(first, validator, nowMs);
+    return found.found ? found : encryptionCertificate(known, validator, nowMs);
   });
 }
 
@@ -92,16 +97,16 @@ export function openPgpKeyFor(models: ReadModels, address: string, nowMs: number
       if (known.status === 'trusted' && isIn(named, known)) return [];
       return [{ ...known, status: 'trusted', importedAtMs: since }];
     });
-    return encryptionKey([...named.filter((one) => !isIn(vouched, one)), ...vouched], nowMs);
+    return encryptionKey([...named.filter((item) => !isIn(vouched, item)), ...vouched], nowMs);
   });
 }
 
-const isIn = <K extends { readonly firstPosition: bigint }>(named: readonly K[], one: K): boolean =>
-  named.some((other) => other.firstPosition === one.firstPosition);
+const isIn = <K extends { readonly firstPosition: bigint }>(named: readonly K[], item: K): boolean =>
+  named.some((other) => other.firstPosition === item.firstPosition);
 
 export async function encryptionCertificate(
   known: readonly KnownCertificate[],
-  judge: Judge,
+  validator: EncryptionValidator,
   nowMs: number,
 ): Promise<Found> {
   if (known.length === 0) return { found: null, why: reason('cause.noCertificate') };
@@ -110,28 +115,34 @@ export async function encryptionCertificate(
   const candidates: (Candidate & { certificate: KnownCertificate })[] = [];
   for (const certificate of known) {
     const candidate = candidateOf(certificate);
-    const isLasting = !candidate.revoked && certificate.facts.notAfter >= nowMs;
+    const isCurrent = !candidate.revoked && certificate.facts.notAfter >= nowMs;
     const noteUnknown = (error: unknown): false => {
       if (!(error instanceof LookupFailed)) throw error;
       unknown.set(candidate.id, error.lookup);
       return false;
     };
     const isGood =
-      candidate.trust === 'by-path' && isLasting && (await judge.mayEncrypt(certificate).catch(noteUnknown));
+      candidate.trust === 'by-path' &&
+      isCurrent &&
+      (await validator.mayEncrypt(certificate).catch(noteUnknown));
     if (isGood) good.add(candidate.id);
-    const isToAsk = candidate.trust !== 'distrusted' && isLasting && !isGood;
-    const revoked = isToAsk && (await judge.isRevoked(certificate));
+    const needsCheck = candidate.trust !== 'distrusted' && isCurrent && !isGood;
+    const revoked = needsCheck && (await validator.isRevoked(certificate));
     candidates.push({ ...candidate, revoked: candidate.revoked || revoked, certificate });
   }
   const choice = chooseCandidate(candidates, 'encrypt', nowMs, (c) => good.has(c.id));
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.certificate.facts.der), why: '' };
   const isUnchecked = ({ candidate, why }: (typeof choice.unfit)[number]): boolean =>
     why === 'not-trusted' && unknown.has(candidate.id);
-  const whys = choice.unfit.map((u) =>
+  const reasons = choice.unfit.map((u) =>
     reason(`unusable.${isUnchecked(u) ? 'unchecked' : u.why}`, { id: u.candidate.id.slice(0, 16) }),
   );
   const first = choice.unfit.find(isUnchecked);
-  return { found: null, why: reasonList(whys), ...(first && { unchecked: unknown.get(first.candidate.id) }) };
+  return {
+    found: null,
+    why: reasonList(reasons),
+    ...(first && { unchecked: unknown.get(first.candidate.id) }),
+  };
 }
 
 function candidateOf(certificate: KnownCertificate): Candidate {
@@ -165,6 +176,6 @@ export function encryptionKey(keys: readonly KnownPartnerKey[], nowMs: number): 
   }));
   const choice = chooseCandidate(candidates, 'encrypt', nowMs, () => false);
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.key.facts.publicKey), why: '' };
-  const whys = choice.unfit.map((u) => reason(`unusable.${u.why}`, { id: u.candidate.id.slice(0, 16) }));
-  return { found: null, why: reasonList(whys) };
+  const reasons = choice.unfit.map((u) => reason(`unusable.${u.why}`, { id: u.candidate.id.slice(0, 16) }));
+  return { found: null, why: reasonList(reasons) };
 }

@@ -5,7 +5,7 @@
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -50,6 +50,6 @@ function issuerOf(
   const name = nameText(certificate.issuer);
   return [...certificates.authorities(), ...authorities.authorities(), ...authorities.anchors()]
     .filter(({ facts }) => facts.subject === name)
-    .map(({ facts }) => rememberedCertificate(fromBase64Url(facts.der)))
+    .map(({ facts }) => cachedCertificate(fromBase64Url(facts.der)))
     .find((candidate) => certificate.isSignedBy(candidate));
 }

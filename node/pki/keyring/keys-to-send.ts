@@ -4,7 +4,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { issuersAbove } from './issuer-chain.ts';
 import { type SigningPorts, signingKeys } from './signing-keys.ts';
@@ -39,7 +39,7 @@ export async function keysToSend(
     ...(smime ? domain.certificates : []),
   ];
   return {
-    certificates: withIssuers(own.map(rememberedCertificate), ports.models).map(({ der }) => der),
+    certificates: withIssuers(own.map(cachedCertificate), ports.models).map(({ der }) => der),
     openPgp:
       openpgp === null
         ? []
@@ -77,6 +77,6 @@ function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSe
 
 /** Each once, the issuers behind; the root as well, which a partner has to trust. */
 function withIssuers(own: readonly X509Certificate[], models: ReadModels): X509Certificate[] {
-  const all = [...own, ...own.flatMap((one) => issuersAbove(models, one))];
-  return [...new Map(all.map((one) => [one.sha256, one])).values()];
+  const all = [...own, ...own.flatMap((item) => issuersAbove(models, item))];
+  return [...new Map(all.map((item) => [item.sha256, item])).values()];
 }

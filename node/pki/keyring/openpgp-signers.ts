@@ -6,7 +6,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { ownOpenPgpKeys } from './own-keys.ts';
 
 /** OpenPGP keys that may have made a signature: by key id or fingerprint, and whether an operator trusts them. */
-export interface OpenPgpSignersAnswer {
+export interface OpenPgpSigners {
   readonly keys: readonly {
     readonly publicKey: Uint8Array;
     readonly fingerprint: string;
@@ -18,9 +18,9 @@ export interface OpenPgpSignersAnswer {
 
 export function openPgpSigners(
   models: ReadModels,
-  question: { readonly addresses: readonly string[] },
-): OpenPgpSignersAnswer {
-  const keys = question.addresses.flatMap((address) => [
+  request: { readonly addresses: readonly string[] },
+): OpenPgpSigners {
+  const keys = request.addresses.flatMap((address) => [
     ...gatewayKeys(models, address.slice(address.lastIndexOf('@') + 1)),
     ...models.partnerKeys
       .ofAddress(address)
@@ -40,12 +40,12 @@ export function openPgpSigners(
 }
 
 /** Keys with the name of the domain's gateway; `gatewayOf` only where they are assigned to it, or ours. */
-function gatewayKeys(models: ReadModels, domain: string): OpenPgpSignersAnswer['keys'] {
+function gatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys'] {
   const { partnerKeys, reach } = models;
   const assigned = new Set(reach.of(domain).keys.map(({ key }) => key));
   const names = [domainKeysAddress(domain), domainSignerAddress(domain)];
   const known = new Set(names.flatMap((name) => partnerKeys.ofAddress(name)));
-  const theirs = [...known]
+  const partnerEntries = [...known]
     .filter(({ status }) => status !== 'revoked')
     .map(({ facts, fingerprint, status }) => {
       const isAssigned = status !== 'distrusted' && assigned.has(`openpgp/${fingerprint}`);
@@ -57,5 +57,5 @@ function gatewayKeys(models: ReadModels, domain: string): OpenPgpSignersAnswer['
   const ours = ownOpenPgpKeys(models, domainKeysAddress(domain)).map(({ publicKey, fingerprint }) => {
     return { publicKey, fingerprint, trusted: true, gatewayOf: domain };
   });
-  return [...theirs, ...ours];
+  return [...partnerEntries, ...ours];
 }

@@ -1,7 +1,7 @@
 /** The keys of our people, as the worker of a mail needs them: to open with, to sign with, to verify by. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
@@ -38,7 +38,7 @@ export function decryptCertificates(models: ReadModels, address: string): OwnCer
   });
   const names = [...new Set([address, domainKeysOf(address)])];
   const all = [...names.flatMap((name) => certifiedKeys(models, name)), ...assigned];
-  const once = new Map(all.map((one) => [one.certificate.facts.sha256, one]));
+  const once = new Map(all.map((item) => [item.certificate.facts.sha256, item]));
   return [...once.values()].map(({ certificate, key }) =>
     ownCertificate(models, certificate, key.facts.keyId),
   );
@@ -62,7 +62,7 @@ export function ownCertificate(
 ): OwnCertificate {
   const certificate = fromBase64Url(facts.der);
   // What a partner needs besides the root.
-  const above = issuersAbove(models, rememberedCertificate(certificate)).filter((one) => !one.isSelfIssued);
+  const above = issuersAbove(models, cachedCertificate(certificate)).filter((item) => !item.isSelfIssued);
   return { keyId, certificate, chain: above.map(({ der }) => der), encryptionCertificate: null };
 }
 

@@ -8,14 +8,14 @@ import { LogError } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
+import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { Equip } from './signing-keys.ts';
+import type { ProvisionKeys } from './signing-keys.ts';
 
-export interface EquipPorts {
+export interface ProvisioningPorts {
   readonly models: ReadModels;
   readonly feed: ModelsFeed;
   readonly ledger: LedgerPort;
@@ -25,10 +25,10 @@ export interface EquipPorts {
   readonly nowMs: () => number;
 }
 
-export function equipper(ports: EquipPorts): Equip {
-  const underWay = new Map<string, Promise<void>>();
+export function keyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
+  const inFlight = new Map<string, Promise<void>>();
 
-  async function equip(address: string, method: 'smime' | 'openpgp'): Promise<void> {
+  async function provision(address: string, method: 'smime' | 'openpgp'): Promise<void> {
     const domain = ports.models.people.domainOf(address);
     const person = ports.models.people.person(address);
     if (!domain || (!person && !domain.settings.enrolAtFirstNeed)) return; // The mail is told: no key of the sender.
@@ -43,7 +43,7 @@ export function equipper(ports: EquipPorts): Equip {
     };
     if (method === 'smime') await ports.authority.enrol({ address, name, atFirstNeed: true }, meta);
     else
-      await equipOpenPgp(
+      await provisionOpenPgpKey(
         ports,
         { address, name, language: domain.settings.language, atFirstNeed: true },
         meta,
@@ -54,8 +54,8 @@ export function equipper(ports: EquipPorts): Equip {
 
   return (address, method) => {
     const key = `${method}|${addressKey(address)}`;
-    const running = underWay.get(key) ?? equip(address, method).finally(() => underWay.delete(key));
-    underWay.set(key, running);
+    const running = inFlight.get(key) ?? provision(address, method).finally(() => inFlight.delete(key));
+    inFlight.set(key, running);
     return running;
   };
 }

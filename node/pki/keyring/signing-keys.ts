@@ -5,7 +5,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { DomainSigns } from '#domain/policy/plan.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/person.ts';
-import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
+import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type OwnCertificate, type OwnOpenPgpKey, ownCertificate } from './own-keys.ts';
 
@@ -20,7 +20,7 @@ export interface SigningKeys {
 const RENEW_BEFORE_MS = 30 * DAY_MS; // A month: a partner's cached certificate is replaced before it ends.
 
 /** Makes what a person needs to sign, at first need. Resolves when it is in the log and in the read models. */
-export type Equip = (address: string, method: 'smime' | 'openpgp') => Promise<void>;
+export type ProvisionKeys = (address: string, method: 'smime' | 'openpgp') => Promise<void>;
 
 const NONE: SigningKeys = { smime: null, openpgp: null };
 
@@ -34,7 +34,7 @@ export interface SigningKeysRequest {
 
 export interface SigningPorts {
   readonly models: ReadModels;
-  readonly equip: Equip;
+  readonly provision: ProvisionKeys;
   readonly nowMs: () => number;
 }
 
@@ -61,14 +61,14 @@ export async function signingKeys(
   address: string,
   method: 'smime' | 'openpgp',
 ): Promise<SigningKeys> {
-  const { models, equip, nowMs } = ports;
+  const { models, provision, nowMs } = ports;
   const goodFor = (ms: number): SigningKeys | null =>
     method === 'smime' ? smimeFor(models, address, nowMs(), ms) : openPgpUntil(models, address, nowMs() + ms);
   const ready = goodFor(RENEW_BEFORE_MS);
   if (ready) return ready;
   if (models.people.domainOf(address) === null) return NONE;
   try {
-    await equip(address, method);
+    await provision(address, method);
   } catch (error) {
     // Due to be renewed, but good today: no mail waits for it. The hourly renewal tells what is wrong.
     const today = goodFor(0);
@@ -85,12 +85,12 @@ function smimeFor(
   renewBeforeMs: number,
 ): SigningKeys | null {
   if (!models.people.person(address)) return null;
-  const equipment = smimeEquipmentOf(models, address, atMs, renewBeforeMs);
-  if (!equipment) return null;
-  const { encryption, signature, postQuantum = [] } = equipment;
+  const current = currentSmimeKeys(models, address, atMs, renewBeforeMs);
+  if (!current) return null;
+  const { encryption, signature, postQuantum = [] } = current;
   const smime = pairOf(models, signature, encryption);
   const [opens, signs] = (['encrypt', 'sign'] as const).map((usage) =>
-    postQuantum.find((one) => models.certificates.get(one.certificate)?.facts.usages.includes(usage)),
+    postQuantum.find((item) => models.certificates.get(item.certificate)?.facts.usages.includes(usage)),
   );
   const other = postQuantum.length > 0 && pairOf(models, signs ?? signature, opens ?? encryption);
   return smime && { smime, ...(other && { postQuantum: other }), openpgp: null };
@@ -111,9 +111,9 @@ export function presentOpenPgpKey(models: ReadModels, address: string, atMs: num
 }
 
 function openPgpUntil(models: ReadModels, address: string, untilMs: number): SigningKeys | null {
-  const equipment = models.people.person(address)?.openPgp;
-  const key = equipment ? models.ownKeys.get(equipment.keyId) : null;
-  if (key?.status !== 'active' || (equipment?.notAfter ?? Infinity) < untilMs) return null;
+  const current = models.people.person(address)?.openPgp;
+  const key = current ? models.ownKeys.get(current.keyId) : null;
+  if (key?.status !== 'active' || (current?.notAfter ?? Infinity) < untilMs) return null;
   const publicKey = fromBase64Url(key.facts.publicKey);
   return {
     smime: null,

@@ -8,7 +8,7 @@ interface ServerUser {
 }
 
 /** The header field; none without a user. */
-export async function serverSignIn(
+export async function basicAuthHeader(
   keys: Pick<KeysPort, 'openToken'>,
   user: ServerUser | null,
 ): Promise<Record<string, string>> {

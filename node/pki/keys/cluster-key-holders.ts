@@ -6,8 +6,8 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { ClusterKeyHolder } from './port.ts';
 
 export const tokenKeyOf = ({ tokens }: KeyHomeState, node: string): Uint8Array | undefined => {
-  const told = tokens.find((one) => one.node === node);
-  return told && fromBase64Url(told.wrappingKey);
+  const published = tokens.find((item) => item.node === node);
+  return published && fromBase64Url(published.wrappingKey);
 };
 
 /** All members but the witness, which reads no mail. */

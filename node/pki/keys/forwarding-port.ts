@@ -10,7 +10,7 @@ import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-ope
 import type { KeyAlgorithm, MadeInHsm } from './port.ts';
 
 /** As the methods of KeysPort with these names. */
-export type ResidentOperation =
+export type HsmOperation =
   | {
       readonly do: 'sign';
       readonly keyId: string;
@@ -29,25 +29,25 @@ export type ResidentOperation =
   | { readonly do: 'generate'; readonly keyId: string; readonly algorithm: KeyAlgorithm };
 
 /** What an operation gives, but for `generate`: a signature, a key, a shared secret. */
-export type ResidentAnswer = Uint8Array | MadeInHsm;
+export type HsmResult = Uint8Array | MadeInHsm;
 
-export interface ForGatewaysPort {
+export interface ForwardedOperationsPort {
   /**
    * For `gateway`, a member of the cluster by its certificate. Errors: `no-such-key` when this gateway does not reach it,
    * `unavailable`, `wrong-key-type`, `malformed`.
    */
-  operateFor(request: { gateway: string; operation: ResidentOperation }): Promise<ResidentAnswer>;
+  operateFor(request: { gateway: string; operation: HsmOperation }): Promise<HsmResult>;
 }
 
-/** What `keys` asks of its own gateway's `peer` (`residentKey`): one of these gateways does it; null: any other. */
-export interface AskGateways {
+/** What `keys` asks of its own gateway's `peer` (`hsmKeyRef`): one of these gateways does it; null: any other. */
+export interface ForwardRequest {
   readonly gateways: readonly string[] | null;
-  readonly operation: ResidentOperation;
+  readonly operation: HsmOperation;
 }
 
 /**
  * For all gateways together. Modules that take two seconds for an operation are in time; the mail waits, and is not lost. Small ones take a
  * minute to make a key, and who gives up leaves it in the token.
  */
-export const answerMs = (operation: ResidentOperation): number =>
+export const operationTimeoutMs = (operation: HsmOperation): number =>
   operation.do === 'generate' ? 180_000 : 15_000;

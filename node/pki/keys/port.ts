@@ -238,7 +238,7 @@ export interface ClusterKeyPort {
   /** Another gateway has begun this series: mails are sealed to it from now on. */
   refreshSecrets(request: { series: number }): Promise<void>;
   /** Why this gateway does not get the cluster key to where the log says; empty: nothing is in its way. */
-  keyHomeProblem(request: Record<never, never>): Promise<string>;
+  masterKeyProblem(request: Record<never, never>): Promise<string>;
   /** How far a replacement is that runs here; null when none does. */
   replacementProgress(request: Record<never, never>): Promise<{ done: number; of: number } | null>;
 }

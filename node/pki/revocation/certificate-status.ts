@@ -11,32 +11,32 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import type { Crl } from '#node/formats/crypto/x509/crl.ts';
 import {
-  type ListVerdict,
-  listVerdict,
-  type SignedList,
-  signedList,
+  type CrlVerdict,
+  crlVerdict,
+  type VerifiedCrl,
+  verifiedCrl,
 } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { type CertificatePath, findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { within } from '#node/platform/fetch/within.ts';
-import type { FetchedLists } from './crl-cache.ts';
+import type { CrlCache } from './crl-cache.ts';
 import type { FetchIssuers } from './issuer-cache.ts';
 import type { KnownAuthorities } from './known-authorities.ts';
-import type { LocalLists } from './local-crls.ts';
-import type { Responders } from './ocsp-client.ts';
+import type { LocalCrls } from './local-crls.ts';
+import type { OcspClient } from './ocsp-client.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';
 
 // The question whether a certificate is revoked, and who may know it.
 
 export interface StatusPorts {
   readonly authorities: Pick<KnownAuthorities, 'statusOf' | 'pool'>;
-  readonly local: LocalLists;
-  readonly lists: FetchedLists;
-  readonly responders: Responders;
+  readonly local: LocalCrls;
+  readonly lists: CrlCache;
+  readonly responders: OcspClient;
   readonly nowMs: () => number;
 }
 
-export interface StatusQuestion {
+export interface StatusQuery {
   readonly certificate: X509Certificate;
   readonly issuer: X509Certificate;
   /** Of the path: who signs a list must stand below it, too. */
@@ -50,31 +50,31 @@ const SIGNERS_MAX = 4;
 type Ports = Pick<StatusPorts, 'authorities' | 'lists' | 'local' | 'nowMs'>;
 
 /** Null for a list that nobody signed who may. */
-function signedFor(ports: Ports, question: StatusQuestion, url: string, crl: Crl): SignedList | null {
-  const byIssuer = signedList(crl, question.issuer);
+function signedFor(ports: Ports, request: StatusQuery, url: string, crl: Crl): VerifiedCrl | null {
+  const byIssuer = verifiedCrl(crl, request.issuer);
   if (byIssuer) return byIssuer;
-  const path = pathOfSigner(ports, question, crl);
+  const path = pathOfSigner(ports, request, crl);
   if (path === null || !isGood(ports, path, url)) return null;
-  return signedList(crl, question.issuer, { signer: path[0] as X509Certificate, url });
+  return verifiedCrl(crl, request.issuer, { signer: path[0] as X509Certificate, url });
 }
 
 /** Where lists about the signer are; none when the CA itself signed. */
-function listsAboutSigner(ports: Ports, question: StatusQuestion, crl: Crl): readonly string[] {
-  if (signedList(crl, question.issuer)) return [];
-  const path = pathOfSigner(ports, question, crl) ?? [];
+function signerCrlUrls(ports: Ports, request: StatusQuery, crl: Crl): readonly string[] {
+  if (verifiedCrl(crl, request.issuer)) return [];
+  const path = pathOfSigner(ports, request, crl) ?? [];
   return path.slice(0, -1).flatMap(({ extensions }) => extensions.crlUrls);
 }
 
 function pathOfSigner(
   { authorities, nowMs }: Ports,
-  { anchor, others }: StatusQuestion,
+  { anchor, others }: StatusQuery,
   crl: Crl,
 ): CertificatePath | null {
   const named = [
     ...authorities.pool.named(crl.issuer.key),
-    ...others.filter((one) => one.subject.key === crl.issuer.key),
+    ...others.filter((item) => item.subject.key === crl.issuer.key),
   ];
-  const signer = named.slice(0, SIGNERS_MAX).find((one) => crl.isSignedBy(one));
+  const signer = named.slice(0, SIGNERS_MAX).find((item) => crl.isSignedBy(item));
   if (!signer) return null;
   const intermediates = new CertificatePool([...others, ...authorities.pool.all()]);
   const request = { usage: null, atMs: nowMs(), anchors: new CertificatePool([anchor]), intermediates };
@@ -88,144 +88,144 @@ function isGood({ authorities, lists, local, nowMs }: Ports, path: CertificatePa
     const issuer = path[index + 1] as X509Certificate;
     const own = authorities.statusOf(certificate, issuer, nowMs());
     if (own) return own.kind === 'good';
-    const urls = certificate.extensions.crlUrls.filter((one) => one !== url);
+    const urls = certificate.extensions.crlUrls.filter((item) => item !== url);
     const found = [...lists.at(urls).map(({ crl }) => crl), ...local.of(issuer.subject.key)];
-    const about = found.flatMap((crl) => signedList(crl, issuer) ?? []);
-    const { kind } = listVerdict(about, certificate, nowMs());
+    const about = found.flatMap((crl) => verifiedCrl(crl, issuer) ?? []);
+    const { kind } = crlVerdict(about, certificate, nowMs());
     // Where nobody says anything about him, he may sign.
     return kind === 'good' || (kind === 'unknown' && urls.length === 0);
   });
 }
 
 const HEAD_START_MS = 2_000; // A responder that is well answers within some hundred.
-const REFRESH_PATIENCE_MS = 3_000;
+const REFRESH_TIMEOUT_MS = 3_000;
 
 type Definite = Exclude<CertificateStatus, { kind: 'unknown' }>;
 
-/** Never rejects for a server's sake. What is still under way after `patienceMs` is known to the next question. */
+/** Never rejects for a server's sake. What is still under way after `timeoutMs` is known to the next question. */
 export async function certificateStatus(
   ports: StatusPorts,
-  question: StatusQuestion,
-  patienceMs: number,
+  request: StatusQuery,
+  timeoutMs: number,
 ): Promise<CertificateStatus> {
-  const { certificate, issuer } = question;
+  const { certificate, issuer } = request;
   const own = ports.authorities.statusOf(certificate, issuer, ports.nowMs());
   if (own) return own;
-  const local = localListsSay(ports, question);
+  const local = checkLocalCrls(ports, request);
   if (local.kind !== 'unknown') return local;
-  const urls = listUrls(certificate);
+  const urls = crlUrlsOf(certificate);
   const { ocspUrls } = certificate.extensions;
   if (urls.length + ocspUrls.length === 0) {
     const why = 'the certificate names no list and no responder';
     const hasList = ports.local.of(issuer.subject.key).length > 0;
-    return { kind: 'unknown', why, nobodySays: true, ...(!hasList && { forAllOfIssuer: true }) };
+    return { kind: 'unknown', why, noSource: true, ...(!hasList && { forAllOfIssuer: true }) };
   }
-  let here = listsSay(ports, question, urls);
+  let here = checkCachedCrls(ports, request, urls);
   if (here.kind === 'revoked' && here.reason === 'certificateHold') {
     // A later CRL may have lifted the hold (RFC 5280 §5.3.1).
-    await within(Math.min(patienceMs, REFRESH_PATIENCE_MS), fetchedListsSay(ports, question, urls));
-    here = listsSay(ports, question, urls);
+    await within(Math.min(timeoutMs, REFRESH_TIMEOUT_MS), checkFetchedCrls(ports, request, urls));
+    here = checkCachedCrls(ports, request, urls);
   }
   if (here.kind === 'revoked') return here;
-  const whys: string[] = [];
-  const asked = askServers(ports, question, whys, Math.min(HEAD_START_MS, patienceMs / 2));
+  const reasons: string[] = [];
+  const pending = queryServers(ports, request, reasons, Math.min(HEAD_START_MS, timeoutMs / 2));
   // While an earlier list is current, nobody waits long for a newer one.
-  const waitMs = here.kind === 'good' ? Math.min(patienceMs, REFRESH_PATIENCE_MS) : patienceMs;
-  const definite = await within(waitMs, asked);
+  const waitMs = here.kind === 'good' ? Math.min(timeoutMs, REFRESH_TIMEOUT_MS) : timeoutMs;
+  const definite = await within(waitMs, pending);
   if (definite) return definite;
-  const afterwards = listsSay(ports, question, urls);
+  const afterwards = checkCachedCrls(ports, request, urls);
   if (afterwards.kind !== 'unknown') return afterwards;
   const untilMs = ports.responders.goodUntil(certificate, issuer);
   if (untilMs > ports.nowMs()) return { kind: 'good', untilMs };
-  const problems = [...whys, ...ports.lists.problems(urls)];
+  const problems = [...reasons, ...ports.lists.problems(urls)];
   const why = problems.join('; ') || 'no current list speaks about the certificate';
-  return { kind: 'unknown', why, nobodySays: false };
+  return { kind: 'unknown', why, noSource: false };
 }
 
-const listUrls = ({ extensions }: X509Certificate): string[] => [
+const crlUrlsOf = ({ extensions }: X509Certificate): string[] => [
   ...new Set([...extensions.crlUrls, ...extensions.deltaUrls]),
 ];
 
-async function askServers(
+async function queryServers(
   ports: StatusPorts,
-  question: StatusQuestion,
-  whys: string[],
+  request: StatusQuery,
+  reasons: string[],
   headStartMs: number,
 ): Promise<Definite | null> {
-  const { certificate } = question;
+  const { certificate } = request;
   const hasResponder = certificate.extensions.ocspUrls.length > 0;
-  const answered = hasResponder ? responderSays(ports, question, whys) : Promise.resolve(null);
-  const inTime = await within(headStartMs, answered);
+  const ocspResult = hasResponder ? checkOcsp(ports, request, reasons) : Promise.resolve(null);
+  const inTime = await within(headStartMs, ocspResult);
   if (inTime) return inTime;
-  return firstDefinite([answered, fetchedListsSay(ports, question, listUrls(certificate))]);
+  return firstDefinite([ocspResult, checkFetchedCrls(ports, request, crlUrlsOf(certificate))]);
 }
 
 /** The first that is not null; null when all are. */
-function firstDefinite(asked: readonly Promise<Definite | null>[]): Promise<Definite | null> {
-  const definite = asked.map(async (one) => (await one) ?? Promise.reject(new Error('nothing definite')));
+function firstDefinite(pending: readonly Promise<Definite | null>[]): Promise<Definite | null> {
+  const definite = pending.map(async (item) => (await item) ?? Promise.reject(new Error('nothing definite')));
   return Promise.any(definite).catch(() => null);
 }
 
-async function responderSays(
+async function checkOcsp(
   ports: StatusPorts,
-  { certificate, issuer, anchor, others }: StatusQuestion,
-  whys: string[],
+  { certificate, issuer, anchor, others }: StatusQuery,
+  reasons: string[],
 ): Promise<Definite | null> {
-  const said = await ports.responders.ask(certificate, issuer);
-  if (said.kind === 'none') {
-    whys.push(said.why);
+  const result = await ports.responders.ask(certificate, issuer);
+  if (result.kind === 'none') {
+    reasons.push(result.why);
     return null;
   }
-  if (said.delegate) {
-    const { crlUrls } = said.delegate.extensions;
-    const asked = { certificate: said.delegate, issuer, anchor, others };
-    const delegate = crlUrls.length === 0 ? null : await fetchedListsSay(ports, asked, crlUrls);
+  if (result.delegate) {
+    const { crlUrls } = result.delegate.extensions;
+    const pending = { certificate: result.delegate, issuer, anchor, others };
+    const delegate = crlUrls.length === 0 ? null : await checkFetchedCrls(ports, pending, crlUrls);
     // One that names no list is vouched for by its short life (RFC 6960 §4.2.2.2.1).
     if (crlUrls.length > 0 && delegate?.kind !== 'good') {
-      whys.push('it is not known whether the certificate of the responder is revoked');
+      reasons.push('it is not known whether the certificate of the responder is revoked');
       return null;
     }
   }
-  if (said.kind === 'good') return { kind: 'good', untilMs: said.untilMs };
-  const { kind, atMs, reason, invalidFromMs } = said;
+  if (result.kind === 'good') return { kind: 'good', untilMs: result.untilMs };
+  const { kind, atMs, reason, invalidFromMs } = result;
   return { kind, atMs, reason, ...(invalidFromMs !== undefined && { invalidFromMs }) };
 }
 
-async function fetchedListsSay(
+async function checkFetchedCrls(
   ports: StatusPorts,
-  question: StatusQuestion,
+  request: StatusQuery,
   urls: readonly string[],
 ): Promise<Definite | null> {
   await ports.lists.refresh(urls);
   // Lists say where changes to them are, and another signer than the CA may be revoked itself.
   const found = ports.lists.at(urls);
-  const more = found.flatMap(({ crl }) => [...crl.deltaUrls, ...listsAboutSigner(ports, question, crl)]);
+  const more = found.flatMap(({ crl }) => [...crl.deltaUrls, ...signerCrlUrls(ports, request, crl)]);
   await ports.lists.refresh(more);
-  const said = listsSay(ports, question, urls);
-  return said.kind === 'unknown' ? null : said;
+  const result = checkCachedCrls(ports, request, urls);
+  return result.kind === 'unknown' ? null : result;
 }
 
 /** What an administrator has put here stands for what is at the addresses of the certificate. */
-function localListsSay(ports: StatusPorts, question: StatusQuestion): ListVerdict {
-  const { issuer, extensions } = question.certificate;
+function checkLocalCrls(ports: StatusPorts, request: StatusQuery): CrlVerdict {
+  const { issuer, extensions } = request.certificate;
   const [url = ''] = extensions.crlUrls;
-  const signed = ports.local.of(issuer.key).flatMap((crl) => signedFor(ports, question, url, crl) ?? []);
-  return listVerdict(signed, question.certificate, ports.nowMs());
+  const signed = ports.local.of(issuer.key).flatMap((crl) => signedFor(ports, request, url, crl) ?? []);
+  return crlVerdict(signed, request.certificate, ports.nowMs());
 }
 
 /** By what was fetched before. */
-function listsSay(ports: StatusPorts, question: StatusQuestion, urls: readonly string[]): ListVerdict {
+function checkCachedCrls(ports: StatusPorts, request: StatusQuery, urls: readonly string[]): CrlVerdict {
   const found = ports.lists.at(urls);
   const changes = ports.lists.at(found.flatMap(({ crl }) => crl.deltaUrls));
-  const signed = [...found, ...changes].flatMap(({ url, crl }) => signedFor(ports, question, url, crl) ?? []);
-  return listVerdict(signed, question.certificate, ports.nowMs());
+  const signed = [...found, ...changes].flatMap(({ url, crl }) => signedFor(ports, request, url, crl) ?? []);
+  return crlVerdict(signed, request.certificate, ports.nowMs());
 }
 
 /** ValidatePort from what is known here and what servers say. */
 export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): ValidatePort {
   return {
     issuersOf: ({ certificate }) => fetchIssuers(certificate),
-    async statusOf({ path, others, patienceMs }) {
+    async statusOf({ path, others, timeoutMs }) {
       const certificates = path.map((der) => readCertificate(der));
       const anchor = certificates.at(-1);
       if (!anchor) return [];
@@ -233,7 +233,7 @@ export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): Vali
       return Promise.all(
         certificates.slice(0, -1).map((certificate, index) => {
           const issuer = certificates[index + 1] ?? anchor;
-          return certificateStatus(ports, { certificate, issuer, anchor, others: along }, patienceMs);
+          return certificateStatus(ports, { certificate, issuer, anchor, others: along }, timeoutMs);
         }),
       );
     },

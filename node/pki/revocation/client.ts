@@ -12,7 +12,7 @@ import type { ValidatePort } from './port.ts';
 
 const RESTART_WAIT_MS = 10_000; // The supervisor's first back-offs and the start of the process fit into it.
 const POLL_MS = 100;
-const ANSWER_MS = 30_000; // Twice what silent servers cost there: whoever needs longer hangs.
+const RESPONSE_TIMEOUT_MS = 30_000; // Twice what silent servers cost there: whoever needs longer hangs.
 
 export interface ValidateClient extends ValidatePort {
   /** Another one whenever earlier answers may not count any more: something new is known there, or nobody is there. */
@@ -27,17 +27,17 @@ export function validateClient(
   const ipc = ipcClient(layout.validateSocket, tokenFileOf(layout.validateSocket));
   const closed = new AbortController();
   let revision = 0;
-  let awaySinceMs: number | null = performance.now();
+  let downSinceMs: number | null = performance.now();
 
   async function follow(): Promise<void> {
     while (!closed.signal.aborted) {
       const changes = ipc.stream('changes', null, () => {
-        awaySinceMs = null;
+        downSinceMs = null;
         revision += 1;
       });
       await changes.done.catch(() => {}); // However it ended: it is away or on its way down.
-      if (awaySinceMs === null) {
-        awaySinceMs = performance.now();
+      if (downSinceMs === null) {
+        downSinceMs = performance.now();
         revision += 1;
       }
       await pause(POLL_MS, closed.signal);
@@ -45,15 +45,15 @@ export function validateClient(
   }
   void follow();
 
-  async function call<T>(method: keyof ValidatePort, question: unknown): Promise<T> {
+  async function call<T>(method: keyof ValidatePort, request: unknown): Promise<T> {
     for (;;) {
-      while (awaySinceMs !== null) {
-        if (closed.signal.aborted || performance.now() - awaySinceMs > restartWaitMs) throw unavailable();
+      while (downSinceMs !== null) {
+        if (closed.signal.aborted || performance.now() - downSinceMs > restartWaitMs) throw unavailable();
         await pause(POLL_MS, closed.signal);
       }
-      const hangs = setTimeout(() => ipc.close(), ANSWER_MS);
+      const hangs = setTimeout(() => ipc.close(), RESPONSE_TIMEOUT_MS);
       try {
-        return await ipc.call<T>(method, question);
+        return await ipc.call<T>(method, request);
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'disconnected') throw error;
         await pause(POLL_MS, closed.signal); // `follow` sees it, too.
@@ -67,8 +67,8 @@ export function validateClient(
     get revision() {
       return revision;
     },
-    statusOf: (question) => call('statusOf', question),
-    issuersOf: (question) => call('issuersOf', question),
+    statusOf: (request) => call('statusOf', request),
+    issuersOf: (request) => call('issuersOf', request),
     close() {
       closed.abort();
       ipc.close();

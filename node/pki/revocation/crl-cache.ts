@@ -10,7 +10,7 @@ import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
-import type { ListFolder, StoredList } from './crl-store.ts';
+import type { CrlStore, StoredCrl } from './crl-store.ts';
 import { dersIn } from './der-or-pem.ts';
 
 const WAIT_MS = 12_000; // Messages wait for a download during its first seconds only.
@@ -20,13 +20,13 @@ const BYTES_MAX = 60 * 1024 * 1024; // The largest public CRLs have about 50 MB;
 const REFRESH_MS = 3_600_000;
 /** Strangers' certificates say where lists are. Of so many octets, the lists used last stay in memory. */
 const HELD_BYTES_MAX = 128 * 1024 * 1024;
-const SHELVES_MAX = 5000;
+const ENTRIES_MAX = 5000;
 
-interface Shelf {
+interface CacheEntry {
   list: Crl | null;
   /** What the server has now, if that is older than `list`. Both count: their signatures are not checked here. */
   older?: Crl | undefined;
-  validators?: StoredList['validators'];
+  validators?: StoredCrl['validators'];
   /** Why there is none, or no newer one; empty: there is; null: nobody has looked yet. */
   problem: string | null;
   untilMs: number;
@@ -34,7 +34,7 @@ interface Shelf {
   running: Promise<void> | null;
 }
 
-export interface FetchedLists {
+export interface CrlCache {
   /** Resolves when each CRL is up to date, has failed, or continues to download in the background. */
   refresh(urls: readonly string[]): Promise<void>;
   /** Of these addresses, with their own. */
@@ -43,107 +43,107 @@ export interface FetchedLists {
   problems(urls: readonly string[]): readonly string[];
 }
 
-export function fetchedLists(
+export function crlCache(
   fetch: Pick<FetchPort, 'get'>,
-  folder: ListFolder,
+  folder: CrlStore,
   nowMs: () => number,
   heldBytesMax = HELD_BYTES_MAX,
   waitMs = WAIT_MS,
-): FetchedLists {
+): CrlCache {
   /** Used last, stands last. */
-  const shelves = new Map<string, Shelf>();
+  const entries = new Map<string, CacheEntry>();
 
-  function makeRoom(): void {
+  function evict(): void {
     let bytes = 0;
-    for (const shelf of shelves.values()) bytes += sizeOf(shelf);
-    for (const [url, shelf] of shelves) {
-      if (bytes <= heldBytesMax && shelves.size <= SHELVES_MAX) return;
-      if (shelf.running) continue;
-      bytes -= sizeOf(shelf);
-      shelves.delete(url);
+    for (const entry of entries.values()) bytes += sizeOf(entry);
+    for (const [url, entry] of entries) {
+      if (bytes <= heldBytesMax && entries.size <= ENTRIES_MAX) return;
+      if (entry.running) continue;
+      bytes -= sizeOf(entry);
+      entries.delete(url);
     }
   }
 
-  async function fill(shelf: Shelf, url: string): Promise<void> {
-    const stored = shelf.problem === null ? await folder.read(url) : null;
+  async function fill(entry: CacheEntry, url: string): Promise<void> {
+    const stored = entry.problem === null ? await folder.read(url) : null;
     const earlier = stored && readable(stored.octets);
-    shelf.problem = '';
+    entry.problem = '';
     if (stored && earlier && typeof earlier !== 'string') {
-      shelf.list = earlier;
-      shelf.validators = stored.validators;
-      shelf.untilMs = dueTime(earlier, stored.fetchedAtMs);
+      entry.list = earlier;
+      entry.validators = stored.validators;
+      entry.untilMs = dueTime(earlier, stored.fetchedAtMs);
     }
-    if (shelf.untilMs <= nowMs()) await fetchTo(shelf, url);
+    if (entry.untilMs <= nowMs()) await fetchTo(entry, url);
   }
 
-  async function fetchTo(shelf: Shelf, url: string): Promise<void> {
+  async function fetchTo(entry: CacheEntry, url: string): Promise<void> {
     const limits = { timeoutMs: DOWNLOAD_MS, silenceMs: SILENCE_MS, bytesMax: BYTES_MAX };
-    const end = await fetch.get({ url, ...limits, validators: shelf.validators });
-    if (end.kind !== 'ok') return postpone(shelf, end.detail, end.retryAtMs);
-    const found = end.notModified && shelf.list ? shelf.list : readable(end.bytes);
-    if (typeof found === 'string') return postpone(shelf, found);
+    const response = await fetch.get({ url, ...limits, validators: entry.validators });
+    if (response.kind !== 'ok') return postpone(entry, response.detail, response.retryAtMs);
+    const found = response.notModified && entry.list ? entry.list : readable(response.bytes);
+    if (typeof found === 'string') return postpone(entry, found);
     // A mirror that lags behind must not undo a revocation, nor replace a current CRL with an expired one.
-    const { thisUpdateMs = 0, nextUpdateMs = 0 } = shelf.list ?? {};
+    const { thisUpdateMs = 0, nextUpdateMs = 0 } = entry.list ?? {};
     const isRollback =
       found.thisUpdateMs < thisUpdateMs && thisUpdateMs <= nowMs() && nowMs() < (nextUpdateMs ?? 0);
-    shelf.older = isRollback ? found : undefined;
-    if (isRollback && shelf.list) {
-      shelf.validators = undefined;
-      shelf.untilMs = dueTime(shelf.list, nowMs());
+    entry.older = isRollback ? found : undefined;
+    if (isRollback && entry.list) {
+      entry.validators = undefined;
+      entry.untilMs = dueTime(entry.list, nowMs());
       return;
     }
-    if (!end.notModified) shelf.validators = end.validators;
-    shelf.list = found;
-    shelf.untilMs = dueTime(found, nowMs());
-    folder.write(url, found.der, shelf.validators);
-    if (shelf.untilMs <= nowMs())
-      postpone(shelf, `the CRL expired at ${new Date(shelf.untilMs).toISOString()}`);
+    if (!response.notModified) entry.validators = response.validators;
+    entry.list = found;
+    entry.untilMs = dueTime(found, nowMs());
+    folder.write(url, found.der, entry.validators);
+    if (entry.untilMs <= nowMs())
+      postpone(entry, `the CRL expired at ${new Date(entry.untilMs).toISOString()}`);
   }
 
-  function postpone(shelf: Shelf, problem: string, retryAtMs?: number): void {
-    shelf.problem = problem;
-    shelf.untilMs = retryTime(nowMs(), retryAtMs);
+  function postpone(entry: CacheEntry, problem: string, retryAtMs?: number): void {
+    entry.problem = problem;
+    entry.untilMs = retryTime(nowMs(), retryAtMs);
   }
 
-  function start(shelf: Shelf, url: string): Promise<void> {
+  function start(entry: CacheEntry, url: string): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, waitMs);
-    fill(shelf, url)
-      .catch((error: Error) => postpone(shelf, error.message))
+    fill(entry, url)
+      .catch((error: Error) => postpone(entry, error.message))
       .finally(() => {
         clearTimeout(timer);
-        shelf.running = null;
-        makeRoom();
+        entry.running = null;
+        evict();
         resolve();
       });
     return promise;
   }
 
   function refreshOne(url: string): Promise<void> {
-    const shelf = shelves.get(url) ?? { list: null, problem: null, untilMs: 0, running: null };
-    shelves.delete(url);
-    shelves.set(url, shelf);
-    if (shelf.running === null && shelf.untilMs <= nowMs()) shelf.running = start(shelf, url);
-    return shelf.running ?? Promise.resolve();
+    const entry = entries.get(url) ?? { list: null, problem: null, untilMs: 0, running: null };
+    entries.delete(url);
+    entries.set(url, entry);
+    if (entry.running === null && entry.untilMs <= nowMs()) entry.running = start(entry, url);
+    return entry.running ?? Promise.resolve();
   }
 
   return {
     refresh: async (urls) => void (await Promise.all(urls.map(refreshOne))),
     at: (urls) =>
       urls.flatMap((url) => {
-        const { list, older } = shelves.get(url) ?? {};
+        const { list, older } = entries.get(url) ?? {};
         return [list, older].flatMap((crl) => (crl ? [{ url, crl }] : []));
       }),
     problems: (urls) =>
       urls.flatMap((url) => {
-        const shelf = shelves.get(url);
-        const problem = shelf?.running ? 'the download has not finished' : shelf?.problem;
+        const entry = entries.get(url);
+        const problem = entry?.running ? 'the download has not finished' : entry?.problem;
         return problem ? [`${url}: ${problem}`] : [];
       }),
   };
 }
 
-const sizeOf = ({ list, older }: Shelf): number => (list?.der.length ?? 0) + (older?.der.length ?? 0);
+const sizeOf = ({ list, older }: CacheEntry): number => (list?.der.length ?? 0) + (older?.der.length ?? 0);
 
 const dueTime = ({ nextUpdateMs }: Crl, fetchedAtMs: number): number =>
   Math.min(fetchedAtMs + REFRESH_MS, nextUpdateMs ?? Number.POSITIVE_INFINITY);

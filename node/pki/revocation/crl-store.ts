@@ -12,28 +12,28 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
 const BYTES_MAX = 512 * 1024 * 1024;
 
-export interface StoredList {
+export interface StoredCrl {
   readonly octets: Uint8Array;
   readonly fetchedAtMs: number;
   readonly validators?: GetRequest['validators'];
 }
 
 /** Never rejects: a list that cannot be kept is fetched again. */
-export interface ListFolder {
-  read(url: string): Promise<StoredList | null>;
-  write(url: string, octets: Uint8Array, validators?: StoredList['validators']): Promise<void>;
+export interface CrlStore {
+  read(url: string): Promise<StoredCrl | null>;
+  write(url: string, octets: Uint8Array, validators?: StoredCrl['validators']): Promise<void>;
 }
 
 /** `onFault`: it cannot be written; the disk is full, for example. */
-export function listFolder(
+export function crlStore(
   folder: string,
   onFault: (error: Error) => void,
   bytesMax = BYTES_MAX,
-): ListFolder & { readonly written: () => Promise<void> } {
+): CrlStore & { readonly written: () => Promise<void> } {
   const pathOf = (url: string): string =>
     join(folder, `${createHash('sha256').update(url).digest('hex')}.crl`);
 
-  async function makeRoom(): Promise<void> {
+  async function evict(): Promise<void> {
     const names = await readdir(folder);
     const files = await Promise.all(
       names.map(async (name) => {
@@ -50,17 +50,13 @@ export function listFolder(
     }
   }
 
-  async function store(
-    path: string,
-    octets: Uint8Array,
-    validators: StoredList['validators'],
-  ): Promise<void> {
+  async function store(path: string, octets: Uint8Array, validators: StoredCrl['validators']): Promise<void> {
     await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
     await writeFile(`${path}.tmp`, octets, { mode: FILE_MODE });
     await rm(`${path}.json`, { force: true }); // Validators must never describe another edition.
     await rename(`${path}.tmp`, path);
     if (validators) await writeFile(`${path}.json`, JSON.stringify(validators), { mode: FILE_MODE });
-    await makeRoom();
+    await evict();
   }
 
   let last = Promise.resolve(); // One after the other: room is made by what is there.
@@ -72,7 +68,7 @@ export function listFolder(
       try {
         const octets = await readFile(path);
         const validators = await readFile(`${path}.json`, 'utf8')
-          .then((text) => JSON.parse(text) as StoredList['validators'])
+          .then((text) => JSON.parse(text) as StoredCrl['validators'])
           .catch(() => undefined);
         return { octets, validators, fetchedAtMs: (await stat(path)).mtimeMs };
       } catch {

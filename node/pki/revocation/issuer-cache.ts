@@ -34,7 +34,7 @@ interface Fetched {
 /** What stands at the first address that gives something. Rejects with ISSUER_UNAVAILABLE if a later attempt may succeed. */
 export type FetchIssuers = (certificate: Uint8Array) => Promise<readonly Uint8Array[]>;
 
-export function fetchedIssuers(
+export function issuerCache(
   fetch: Pick<FetchPort, 'get'>,
   nowMs: () => number,
   waitMs = WAIT_MS,
@@ -42,13 +42,13 @@ export function fetchedIssuers(
   const byUrl = new LRUCache<string, Fetched>({ max: REMEMBERED_MAX });
 
   async function fetchFrom(url: string): Promise<Issuers> {
-    const end = await fetch.get({ url, timeoutMs: FETCH_MS, bytesMax: BYTES_MAX });
-    const found = end.kind === 'ok' ? authoritiesIn(end.bytes) : [];
+    const response = await fetch.get({ url, timeoutMs: FETCH_MS, bytesMax: BYTES_MAX });
+    const found = response.kind === 'ok' ? authoritiesIn(response.bytes) : [];
     if (found.length > 0) {
       byUrl.set(url, { untilMs: nowMs() + KEPT_MS, issuers: Promise.resolve(found) });
       return found;
     }
-    const failure = end.kind !== 'ok' && isTemporary(url, end) ? end : null;
+    const failure = response.kind !== 'ok' && isTemporary(url, response) ? response : null;
     const result = failure ? `${url}: ${failure.detail}` : found;
     byUrl.set(url, { untilMs: retryTime(nowMs(), failure?.retryAtMs), issuers: Promise.resolve(result) });
     return result;
@@ -70,7 +70,7 @@ export function fetchedIssuers(
     for (const url of issuerUrls.slice(0, ADDRESSES_MAX)) {
       const issuers = await issuersAt(url);
       if (typeof issuers === 'string') problems.push(issuers);
-      else if (issuers.length > 0) return issuers.map((one) => one.der);
+      else if (issuers.length > 0) return issuers.map((item) => item.der);
     }
     if (problems.length > 0)
       throw Object.assign(new Error(problems.join('; ')), { code: ISSUER_UNAVAILABLE });

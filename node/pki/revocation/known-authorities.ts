@@ -5,7 +5,7 @@
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { linesOfCrl } from '#domain/pki/certificates/authority.ts';
+import { crlEntries } from '#domain/pki/certificates/authority.ts';
 import {
   type Certificate,
   type CertificateEvent,
@@ -15,15 +15,15 @@ import {
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { crlVerdict, type VerifiedCrl, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { type CertificateId, certificateIdOf } from '#node/formats/crypto/x509/ocsp-request.ts';
-import { listOf } from '#node/pki/ca/own-authority.ts';
+import { latestCrl } from '#node/pki/ca/own-authority.ts';
 import { AuthoritiesProjection } from '#projections/authorities.ts';
 import { type RecordedEvent, streamId } from '#projections/recorded-event.ts';
 import type { CertificateStatus } from './port.ts';
 
 interface OwnAuthority {
-  readonly list: SignedList | null;
+  readonly list: VerifiedCrl | null;
   /** By serial; newer than the list, which comes after them. */
   readonly revoked: ReadonlyMap<string, { readonly atMs: number; readonly reason: RevocationReason }>;
 }
@@ -67,9 +67,9 @@ export class KnownAuthorities {
     if (!own) return null;
     const revoked = own.revoked.get(certificate.serial);
     if (revoked) return { kind: 'revoked', ...revoked };
-    const said = listVerdict(own.list ? [own.list] : [], certificate, nowMs);
-    if (said.kind !== 'unknown') return said;
-    return { kind: 'unknown', why: 'our own authority has no current revocation list', nobodySays: false };
+    const result = crlVerdict(own.list ? [own.list] : [], certificate, nowMs);
+    if (result.kind !== 'unknown') return result;
+    return { kind: 'unknown', why: 'our own authority has no current revocation list', noSource: false };
   }
 
   /** Trust anchors, our own authorities, and those of others that nobody distrusts: who may have signed a list. */
@@ -79,8 +79,8 @@ export class KnownAuthorities {
     const add = (der: string): void => pool.add(readCertificate(fromBase64Url(der)));
     for (const { facts } of this.#authorities.anchors()) add(facts.der);
     for (const { facts } of this.#authorities.authorities()) add(facts.der);
-    for (const one of this.#others.values()) {
-      if (one.status === 'known' && one.trust !== 'distrusted') add(one.facts.der);
+    for (const item of this.#others.values()) {
+      if (item.status === 'known' && item.trust !== 'distrusted') add(item.facts.der);
     }
     this.#pool = pool;
     return pool;
@@ -93,9 +93,9 @@ export class KnownAuthorities {
     let named = this.#named.get(id.hash);
     if (!named) {
       // As the issuer of its certificates, a CA is named by its subject.
-      const nameFor = (one: X509Certificate): string =>
-        nameOf(certificateIdOf({ issuer: one.subject, serialOctets: one.serialOctets }, one, id.hash));
-      named = new Map([...this.pool.all()].map((one) => [nameFor(one), one]));
+      const nameFor = (item: X509Certificate): string =>
+        nameOf(certificateIdOf({ issuer: item.subject, serialOctets: item.serialOctets }, item, id.hash));
+      named = new Map([...this.pool.all()].map((item) => [nameFor(item), item]));
       this.#named.set(id.hash, named);
     }
     const certificate = named.get(nameOf(id));
@@ -107,9 +107,9 @@ export class KnownAuthorities {
     const own = new Map<string, OwnAuthority>();
     for (const authority of this.#authorities.authorities()) {
       const certificate = readCertificate(fromBase64Url(authority.facts.der));
-      const octets = listOf(authority);
-      const list = octets && signedList(readCrl(octets), certificate);
-      const lines = linesOfCrl(authority, 0).map(
+      const octets = latestCrl(authority);
+      const list = octets && verifiedCrl(readCrl(octets), certificate);
+      const lines = crlEntries(authority, 0).map(
         ({ serial, revokedAt, reason }) => [serial, { atMs: revokedAt, reason }] as const,
       );
       own.set(certificate.publicKeySha256, { list, revoked: new Map(lines) });

@@ -11,25 +11,25 @@ import { dersIn } from './der-or-pem.ts';
 
 const POLL_MS = 10_000; // A list that was replaced counts after so long.
 
-interface ListFile {
+interface CrlFile {
   /** Time and size: another one, another list. */
   readonly state: string;
   readonly crl: Crl | null;
 }
 
-export interface LocalLists {
+export interface LocalCrls {
   /** Of this authority, by its name; and those that speak about several. */
   of(issuerKey: string): readonly Crl[];
 }
 
 /** `folder`: null when none is set. */
-export function localLists(folder: string | null, log: Log, nowMs: () => number): LocalLists {
-  let files = new Map<string, ListFile>();
-  let lookedAtMs = Number.NEGATIVE_INFINITY;
+export function localCrls(folder: string | null, log: Log, nowMs: () => number): LocalCrls {
+  let files = new Map<string, CrlFile>();
+  let scannedAtMs = Number.NEGATIVE_INFINITY;
 
-  function look(from: string): void {
-    if (nowMs() - lookedAtMs < POLL_MS) return;
-    lookedAtMs = nowMs();
+  function rescan(from: string): void {
+    if (nowMs() - scannedAtMs < POLL_MS) return;
+    scannedAtMs = nowMs();
     try {
       const found = readdirSync(from, { withFileTypes: true }).filter((entry) => !entry.isDirectory());
       files = new Map(found.map(({ name }) => [name, readFile(join(from, name), files.get(name), log)]));
@@ -41,7 +41,7 @@ export function localLists(folder: string | null, log: Log, nowMs: () => number)
   return {
     of(issuerKey) {
       if (folder === null) return [];
-      look(folder);
+      rescan(folder);
       return [...files.values()].flatMap(({ crl }) =>
         crl && (crl.issuer.key === issuerKey || crl.scope.indirect) ? [crl] : [],
       );
@@ -49,7 +49,7 @@ export function localLists(folder: string | null, log: Log, nowMs: () => number)
   };
 }
 
-function readFile(path: string, before: ListFile | undefined, log: Log): ListFile {
+function readFile(path: string, before: CrlFile | undefined, log: Log): CrlFile {
   const { mtimeMs, size } = statSync(path);
   const state = `${mtimeMs} ${size}`;
   if (before?.state === state) return before;

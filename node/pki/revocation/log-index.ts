@@ -20,7 +20,7 @@ const SNAPSHOT = 'validate-1'; // The number grows when what is written changes 
 const SAVE_EVERY_EVENTS = 5000n; // Replay of so many takes less than a second.
 
 export interface FollowedLog {
-  readonly knowledge: LogKnowledge;
+  readonly index: LogIndex;
   /** Rejects when the log cannot be followed any more. */
   readonly done: Promise<void>;
   stop(): void;
@@ -31,36 +31,36 @@ export async function followLog(
   ledger: Pick<LedgerPort, 'subscribe' | 'snapshots'>,
   onChange: () => void,
 ): Promise<FollowedLog> {
-  const knowledge = new LogKnowledge();
+  const index = new LogIndex();
   const saved = await ledger.snapshots.load(SNAPSHOT).catch(() => null); // Then all is read anew.
-  if (saved) knowledge.restore(deserialize(saved.data) as SavedKnowledge);
-  let savedAt = knowledge.position;
+  if (saved) index.restore(deserialize(saved.data) as SavedLogIndex);
+  let savedAt = index.position;
   const save = (at: Head): void => {
     savedAt = at.position;
     const { position, hash, generation } = at;
-    const data = serialize(knowledge.save());
+    const data = serialize(index.save());
     ledger.snapshots.save(SNAPSHOT, { position, hash, generation }, data).catch(() => {}); // The next start reads more.
   };
   const first = Promise.withResolvers<void>();
-  const subscription = ledger.subscribe(knowledge.position + 1n, ({ events, caughtUp }) => {
+  const subscription = ledger.subscribe(index.position + 1n, ({ events, caughtUp }) => {
     let isChanged = false;
-    for (const event of events) if (knowledge.apply(event)) isChanged = true;
+    for (const event of events) if (index.apply(event)) isChanged = true;
     if (isChanged) onChange();
     const head = events.at(-1);
     if (caughtUp && head && head.position - savedAt >= SAVE_EVERY_EVENTS) save(head);
     if (caughtUp) first.resolve();
   });
   await Promise.race([first.promise, subscription.done]);
-  return { knowledge, done: subscription.done, stop: () => subscription.stop() };
+  return { index, done: subscription.done, stop: () => subscription.stop() };
 }
 
-export interface SavedKnowledge {
+export interface SavedLogIndex {
   readonly position: bigint;
   readonly events: readonly RecordedEvent[];
   readonly certificates: SavedSerialIndex;
 }
 
-export class LogKnowledge {
+export class LogIndex {
   readonly authorities = new KnownAuthorities();
   readonly certificates = new SerialIndex();
   position = 0n;
@@ -85,11 +85,11 @@ export class LogKnowledge {
     return true;
   }
 
-  save(): SavedKnowledge {
+  save(): SavedLogIndex {
     return { position: this.position, events: this.#events, certificates: this.certificates.save() };
   }
 
-  restore({ position, events, certificates }: SavedKnowledge): void {
+  restore({ position, events, certificates }: SavedLogIndex): void {
     for (const event of events) this.authorities.apply(event);
     this.#events = [...events];
     this.certificates.restore(certificates);

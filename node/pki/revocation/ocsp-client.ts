@@ -15,34 +15,34 @@ import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
-import type { ListFolder } from './crl-store.ts';
+import type { CrlStore } from './crl-store.ts';
 
 const WAIT_MS = 5_000; // A later response is cached for the next question.
-const ANSWER_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 const RECHECK_WAIT_MS = 300; // For a known revocation: less than any caller waits before it turns to a CRL.
 const BYTES_MAX = 256 * 1024; // An answer with its certificates has 2 KB, one with post-quantum signatures 60.
 const NONCE_BYTES = 32; // RFC 9654 §2.1
 /** How responders without nonce support reject a request that has one (RFC 5019 §2.2.3, RFC 9654 §2.1). */
 const NONCE_REJECTIONS: readonly string[] = ['unauthorized', 'malformed request'];
 const REFRESH_MS = 3_600_000;
-const WITHOUT_END_MS = 5 * 60_000; // "Newer information is there at any time" (§4.2.2.1).
+const NO_NEXT_UPDATE_MS = 5 * 60_000; // "Newer information is there at any time" (§4.2.2.1).
 const URLS_MAX = 3;
-const ANSWERS_MAX = 20_000; // Partners of a large house; an answer is some hundred octets.
+const CACHE_MAX = 20_000; // Partners of a large house; an answer is some hundred octets.
 
-type Said = Exclude<OcspVerdict, { kind: 'none' }>;
+type DefiniteVerdict = Exclude<OcspVerdict, { kind: 'none' }>;
 
-interface Silence {
+interface Backoff {
   readonly untilMs: number;
   readonly why: string;
 }
 
-export type ResponderAnswer =
-  | (Said & { readonly untilMs: number })
+export type OcspResult =
+  | (DefiniteVerdict & { readonly untilMs: number })
   | { readonly kind: 'none'; readonly why: string };
 
-export interface Responders {
+export interface OcspClient {
   /** The first definite answer of those that the certificate names. Never rejects. */
-  ask(certificate: X509Certificate, issuer: X509Certificate): Promise<ResponderAnswer>;
+  ask(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult>;
   /** The nextUpdate of the last response if that was "good", else 0. For use when no newer status is available. */
   goodUntil(certificate: X509Certificate, issuer: X509Certificate): number;
 }
@@ -50,74 +50,74 @@ export interface Responders {
 const keyOf = (certificate: X509Certificate, issuer: X509Certificate): string =>
   `ocsp ${issuer.publicKeySha256} ${certificate.serial}`;
 
-export function responders(
+export function ocspClient(
   fetch: Pick<FetchPort, 'exchange'>,
   nowMs: () => number,
-  folder?: ListFolder,
+  folder?: CrlStore,
   waitMs = WAIT_MS,
-): Responders {
-  const answers = new LRUCache<string, Said & { readonly untilMs: number }>({ max: ANSWERS_MAX });
-  const silent = new Map<string, Silence>();
-  const underWay = new Map<string, Promise<ResponderAnswer>>();
+): OcspClient {
+  const cache = new LRUCache<string, DefiniteVerdict & { readonly untilMs: number }>({ max: CACHE_MAX });
+  const backoffs = new Map<string, Backoff>();
+  const inFlight = new Map<string, Promise<OcspResult>>();
 
-  async function askAt(
+  async function queryAt(
     url: string,
     certificate: X509Certificate,
     issuer: X509Certificate,
     nonce: Uint8Array | null,
-  ): Promise<ResponderAnswer> {
-    const silence = silent.get(url);
-    if (silence && silence.untilMs > nowMs()) return { kind: 'none', why: silence.why };
+  ): Promise<OcspResult> {
+    const backoff = backoffs.get(url);
+    if (backoff && backoff.untilMs > nowMs()) return { kind: 'none', why: backoff.why };
     const id = certificateIdOf(certificate, issuer);
-    const end = await fetch.exchange({
+    const result = await fetch.exchange({
       method: 'POST',
       url,
       redirects: 'any', // Responses are signed.
       headers: { 'content-type': 'application/ocsp-request', accept: 'application/ocsp-response' },
       body: writeOcspRequest(id, nonce),
-      timeoutMs: ANSWER_MS,
+      timeoutMs: RESPONSE_TIMEOUT_MS,
       bytesMax: BYTES_MAX,
     });
-    const postpone = (problem: string): ResponderAnswer => {
+    const postpone = (problem: string): OcspResult => {
       const why = `${url}: ${problem}`;
-      silent.set(url, { why, untilMs: retryTime(nowMs(), end.retryAtMs) });
+      backoffs.set(url, { why, untilMs: retryTime(nowMs(), result.retryAtMs) });
       return { kind: 'none', why };
     };
-    if (end.kind !== 'ok') return postpone(end.detail);
-    if (end.status !== 200) return postpone(`status ${end.status}`);
-    silent.delete(url);
-    const response = tryParse(() => readOcspResponse(end.bytes));
+    if (result.kind !== 'ok') return postpone(result.detail);
+    if (result.status !== 200) return postpone(`status ${result.status}`);
+    backoffs.delete(url);
+    const response = tryParse(() => readOcspResponse(result.bytes));
     if (response instanceof X509Error)
       return { kind: 'none', why: `${url}: no OCSP response: ${response.message}` };
     if (typeof response === 'string') {
-      if (nonce && NONCE_REJECTIONS.includes(response)) return askAt(url, certificate, issuer, null);
+      if (nonce && NONCE_REJECTIONS.includes(response)) return queryAt(url, certificate, issuer, null);
       const problem = `the responder refuses: ${response}`;
       return response === 'try later' ? postpone(problem) : { kind: 'none', why: `${url}: ${problem}` };
     }
     const verdict = ocspVerdict(response, { id, issuer, nonce, atMs: nowMs() });
     const key = keyOf(certificate, issuer);
-    const before = answers.get(key);
+    const before = cache.get(key);
     if (verdict.kind === 'none') {
-      if (before?.kind === 'good') answers.delete(key);
+      if (before?.kind === 'good') cache.delete(key);
       return { kind: 'none', why: `${url}: the answer ${verdict.why}` };
     }
     // A cache in front of the responder may still have a response from before the revocation.
     if (before?.kind === 'revoked' && verdict.thisUpdateMs < before.thisUpdateMs) return before;
-    if (verdict.kind === 'revoked' || before?.kind === 'revoked') void folder?.write(key, end.bytes);
+    if (verdict.kind === 'revoked' || before?.kind === 'revoked') void folder?.write(key, result.bytes);
     return remember(key, verdict, nowMs());
   }
 
-  function remember(key: string, said: Said, atMs: number): ResponderAnswer {
-    const ageMs = said.nextUpdateMs === null ? WITHOUT_END_MS : REFRESH_MS;
-    const answer = { ...said, untilMs: Math.min(atMs + ageMs, said.nextUpdateMs ?? Infinity) };
-    answers.set(key, answer);
-    return answer;
+  function remember(key: string, result: DefiniteVerdict, atMs: number): OcspResult {
+    const ageMs = result.nextUpdateMs === null ? NO_NEXT_UPDATE_MS : REFRESH_MS;
+    const response = { ...result, untilMs: Math.min(atMs + ageMs, result.nextUpdateMs ?? Infinity) };
+    cache.set(key, response);
+    return response;
   }
 
   async function loadRevocation(certificate: X509Certificate, issuer: X509Certificate): Promise<void> {
     const key = keyOf(certificate, issuer);
     const stored = await folder?.read(key);
-    if (!stored || answers.has(key)) return;
+    if (!stored || cache.has(key)) return;
     const response = tryParse(() => readOcspResponse(stored.octets));
     if (response instanceof X509Error || typeof response === 'string') return;
     const id = certificateIdOf(certificate, issuer);
@@ -125,33 +125,33 @@ export function responders(
     if (verdict.kind === 'revoked') remember(key, verdict, 0);
   }
 
-  async function askAll(certificate: X509Certificate, issuer: X509Certificate): Promise<ResponderAnswer> {
+  async function queryAll(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult> {
     const urls = certificate.extensions.ocspUrls.filter((url) => /^https?:/i.test(url)).slice(0, URLS_MAX);
-    const whys: string[] = [];
+    const reasons: string[] = [];
     for (const url of urls) {
-      const said = await within(waitMs, askAt(url, certificate, issuer, randomBytes(NONCE_BYTES)));
-      if (said && said.kind !== 'none') return said;
-      const why = said?.why ?? `${url}: no answer within ${waitMs} ms`;
-      if (said === null) silent.set(url, { why, untilMs: retryTime(nowMs()) });
-      whys.push(why);
+      const result = await within(waitMs, queryAt(url, certificate, issuer, randomBytes(NONCE_BYTES)));
+      if (result && result.kind !== 'none') return result;
+      const why = result?.why ?? `${url}: no answer within ${waitMs} ms`;
+      if (result === null) backoffs.set(url, { why, untilMs: retryTime(nowMs()) });
+      reasons.push(why);
     }
-    return { kind: 'none', why: whys.join('; ') };
+    return { kind: 'none', why: reasons.join('; ') };
   }
 
   return {
     async ask(certificate, issuer) {
       const key = keyOf(certificate, issuer);
-      if (!answers.has(key)) await loadRevocation(certificate, issuer);
-      const known = answers.get(key);
+      if (!cache.has(key)) await loadRevocation(certificate, issuer);
+      const known = cache.get(key);
       if (known && known.untilMs > nowMs()) return known;
-      const asked = underWay.get(key) ?? askAll(certificate, issuer).finally(() => underWay.delete(key));
-      underWay.set(key, asked);
-      if (known?.kind !== 'revoked') return asked;
-      const newer = await within(RECHECK_WAIT_MS, asked);
+      const pending = inFlight.get(key) ?? queryAll(certificate, issuer).finally(() => inFlight.delete(key));
+      inFlight.set(key, pending);
+      if (known?.kind !== 'revoked') return pending;
+      const newer = await within(RECHECK_WAIT_MS, pending);
       return newer && newer.kind !== 'none' ? newer : known;
     },
     goodUntil(certificate, issuer) {
-      const known = answers.get(keyOf(certificate, issuer));
+      const known = cache.get(keyOf(certificate, issuer));
       // A delegate that can be revoked needs a check of its own.
       const isUnconditional = known?.kind === 'good' && !known.delegate?.extensions.crlUrls.length;
       return isUnconditional ? (known.nextUpdateMs ?? 0) : 0;

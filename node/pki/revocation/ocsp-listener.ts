@@ -3,21 +3,21 @@
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { ocspHeaders, questionInPath, REQUEST_BYTES_MAX } from './ocsp-http.ts';
-import type { OcspAnswer } from './ocsp-responder.ts';
+import { ocspHeaders, REQUEST_BYTES_MAX, requestInPath } from './ocsp-http.ts';
+import type { OcspReply } from './ocsp-responder.ts';
 
 const REQUEST_MS = 10_000;
 const CONNECTIONS_MAX = 200;
 
-type Answer = (request: Uint8Array) => Promise<OcspAnswer>;
+type Answer = (request: Uint8Array) => Promise<OcspReply>;
 
 export async function ocspListener(
   { address, port }: { readonly address: string; readonly port: number },
-  answer: Answer,
+  result: Answer,
   log: Log,
 ): Promise<{ close(): Promise<void> }> {
   const server = createServer({ requestTimeout: REQUEST_MS }, (request, response) => {
-    respond(request, response, answer).catch((error: Error) => {
+    respond(request, response, result).catch((error: Error) => {
       log.error({ error: error.message }, 'OCSP question not answered');
       if (!response.headersSent) response.writeHead(500);
       response.end();
@@ -37,23 +37,21 @@ export async function ocspListener(
   };
 }
 
-async function respond(request: IncomingMessage, response: ServerResponse, answer: Answer): Promise<void> {
-  const question = await questionIn(request);
-  if (typeof question === 'number') {
-    response
-      .writeHead(question, { ...(question === 405 && { allow: 'GET, POST' }), connection: 'close' })
-      .end();
+async function respond(request: IncomingMessage, response: ServerResponse, reply: Answer): Promise<void> {
+  const query = await readRequest(request);
+  if (typeof query === 'number') {
+    response.writeHead(query, { ...(query === 405 && { allow: 'GET, POST' }), connection: 'close' }).end();
     return;
   }
-  const said = await answer(question);
-  const headers = ocspHeaders(said, request.method ?? '', Date.now());
-  response.writeHead(200, { ...headers, 'content-length': said.response.length });
-  response.end(said.response);
+  const result = await reply(query);
+  const headers = ocspHeaders(result, request.method ?? '', Date.now());
+  response.writeHead(200, { ...headers, 'content-length': result.response.length });
+  response.end(result.response);
 }
 
 /** The question, or the status for a request that is none. */
-async function questionIn(request: IncomingMessage): Promise<Uint8Array | number> {
-  if (request.method === 'GET') return questionInPath(request.url ?? '') ?? 400;
+async function readRequest(request: IncomingMessage): Promise<Uint8Array | number> {
+  if (request.method === 'GET') return requestInPath(request.url ?? '') ?? 400;
   if (request.method !== 'POST') return 405;
   const pieces: Buffer[] = [];
   let size = 0;

@@ -22,34 +22,34 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { StatusPorts } from './certificate-status.ts';
 import { certificateStatus } from './certificate-status.ts';
-import type { LogKnowledge, SerialIndex } from './log-index.ts';
+import type { LogIndex, SerialIndex } from './log-index.ts';
 import type { CertificateStatus } from './port.ts';
 import type { ResponderIdentity } from './responder-identity.ts';
 
 // What answers to OCSP questions need, from the log and from what other authorities say.
 
-const PATIENCE_MS = 10_000; // Of programs that ask: most give up after 15 seconds.
+const TIMEOUT_MS = 10_000; // Of programs that ask: most give up after 15 seconds.
 
-export function answeringPorts(
+export function responderPorts(
   ledger: Pick<LedgerPort, 'read' | 'readStream'>,
-  { authorities, certificates }: Pick<LogKnowledge, 'authorities' | 'certificates'>,
+  { authorities, certificates }: Pick<LogIndex, 'authorities' | 'certificates'>,
   identity: Pick<ResponderIdentity, 'signerFor'>,
   ports: StatusPorts,
-): AnsweringPorts {
+): ResponderPorts {
   return {
     issuerOf: (id) => authorities.issuerOf(id),
     recorded: (issuer, serial) => recordedCertificate(ledger, certificates, issuer, serial),
     statusOf: (certificate, issuer) =>
-      certificateStatus(ports, { certificate, issuer, anchor: issuer, others: [] }, PATIENCE_MS),
+      certificateStatus(ports, { certificate, issuer, anchor: issuer, others: [] }, TIMEOUT_MS),
     signerFor: (issuer) => identity.signerFor(issuer),
     nowMs: ports.nowMs,
   };
 }
 
 /** A revocation is seen by everybody within an hour, whatever keeps answers in between. */
-const ANSWER_VALID_MS = 3_600_000;
+const RESPONSE_VALIDITY_MS = 3_600_000;
 
-export interface AnsweringPorts {
+export interface ResponderPorts {
   /** The authority that a question names, ours or one that is known here. */
   issuerOf(id: CertificateId): { readonly certificate: X509Certificate; readonly isOwn: boolean } | null;
   /** Null: it is not known here; of our own authorities: they have not issued it. */
@@ -60,50 +60,50 @@ export interface AnsweringPorts {
   readonly nowMs: () => number;
 }
 
-export interface OcspAnswer {
+export interface OcspReply {
   readonly response: Uint8Array;
   /** Until when it may be kept for others who ask the same; null: not at all. */
   readonly untilMs: number | null;
 }
 
-const refused = (refusal: Parameters<typeof writeOcspRefusal>[0]): OcspAnswer => ({
+const refused = (refusal: Parameters<typeof writeOcspRefusal>[0]): OcspReply => ({
   response: writeOcspRefusal(refusal),
   untilMs: null,
 });
 
 export async function answerOcsp(
-  ports: AnsweringPorts,
+  ports: ResponderPorts,
   request: Uint8Array,
-  asker: 'inside' | 'stranger',
-): Promise<OcspAnswer> {
-  const question = tryParse(() => readOcspRequest(request));
-  if (question instanceof X509Error) return refused('malformed-request');
-  const issuers = question.ids.map((id) => ports.issuerOf(id));
+  client: 'inside' | 'stranger',
+): Promise<OcspReply> {
+  const query = tryParse(() => readOcspRequest(request));
+  if (query instanceof X509Error) return refused('malformed-request');
+  const issuers = query.ids.map((id) => ports.issuerOf(id));
   const [first] = issuers;
-  if (!first || issuers.some((one) => !one || (asker === 'stranger' && !one.isOwn))) {
+  if (!first || issuers.some((item) => !item || (client === 'stranger' && !item.isOwn))) {
     return refused('unauthorized'); // RFC 5019 §2.2.3: not for us to say.
   }
   const signer = await ports.signerFor(first.certificate);
   if (!signer) return refused('try-later');
   // A root whose key lies in a safe has certified nobody: its word is its list.
-  if (asker === 'stranger' && !signer.certificate.isSignedBy(first.certificate))
+  if (client === 'stranger' && !signer.certificate.isSignedBy(first.certificate))
     return refused('unauthorized');
   const statements = await Promise.all(
-    question.ids.map(async (id, index) => {
+    query.ids.map(async (id, index) => {
       const issuer = issuers[index]?.certificate ?? first.certificate;
       return { id, status: await certStatus(ports, issuer, serialText(id.serial)) };
     }),
   );
   const thisUpdateMs = Math.floor(ports.nowMs() / 1000) * 1000;
-  const nextUpdateMs = thisUpdateMs + ANSWER_VALID_MS;
-  const { nonce } = question;
+  const nextUpdateMs = thisUpdateMs + RESPONSE_VALIDITY_MS;
+  const { nonce } = query;
   const response = writeOcspResponse(statements, signer, { thisUpdateMs, nextUpdateMs, nonce });
   const isDefinite = statements.every(({ status }) => status.kind !== 'unknown');
   return { response, untilMs: nonce === null && isDefinite ? nextUpdateMs : null };
 }
 
 async function certStatus(
-  ports: AnsweringPorts,
+  ports: ResponderPorts,
   issuer: X509Certificate,
   serial: string,
 ): Promise<OcspCertStatus> {

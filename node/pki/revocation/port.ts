@@ -19,23 +19,23 @@ export type CertificateStatus =
       /** English, for operators. */
       readonly why: string;
       /** The certificate names nobody who could say it, and no list that speaks about it is known. */
-      readonly nobodySays: boolean;
+      readonly noSource: boolean;
       /** So it is with every certificate of this issuer that names nobody. */
       readonly forAllOfIssuer?: true;
     };
 
-export interface PathQuestion {
+export interface PathQuery {
   /** Leaf first, anchor last. */
   readonly path: readonly Uint8Array[];
   /** What else is known: one of them may have signed a list. */
   readonly others: readonly Uint8Array[];
   /** How long the caller waits for servers; then the answer is by what is known. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 export interface ValidatePort {
   /** Of each certificate but the anchor, leaf first. */
-  statusOf(question: PathQuestion): Promise<readonly CertificateStatus[]>;
+  statusOf(request: PathQuery): Promise<readonly CertificateStatus[]>;
   /** From where the certificate says that its issuer's is; not verified, and perhaps none. */
-  issuersOf(question: { readonly certificate: Uint8Array }): Promise<readonly Uint8Array[]>;
+  issuersOf(request: { readonly certificate: Uint8Array }): Promise<readonly Uint8Array[]>;
 }

@@ -33,7 +33,9 @@ export function responderIdentity(
       const privateKey = createPrivateKey(key);
       signers = certificatesIn(cert).map((der) => {
         const certificate = readCertificate(der);
-        const issuers = authorities.pool.issuersOf(certificate).filter((one) => certificate.isSignedBy(one));
+        const issuers = authorities.pool
+          .issuersOf(certificate)
+          .filter((item) => certificate.isSignedBy(item));
         return { key: privateKey, certificate, chain: issuers.filter(({ isSelfIssued }) => !isSelfIssued) };
       });
       first.resolve();

@@ -10,19 +10,19 @@ import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { validation } from './certificate-status.ts';
-import { fetchedLists } from './crl-cache.ts';
-import { listFolder } from './crl-store.ts';
-import { fetchedIssuers } from './issuer-cache.ts';
-import { localLists } from './local-crls.ts';
+import { crlCache } from './crl-cache.ts';
+import { crlStore } from './crl-store.ts';
+import { issuerCache } from './issuer-cache.ts';
+import { localCrls } from './local-crls.ts';
 import { followLog } from './log-index.ts';
-import { responders } from './ocsp-client.ts';
-import { answeringPorts, answerOcsp, type OcspAnswer } from './ocsp-responder.ts';
-import type { PathQuestion } from './port.ts';
+import { ocspClient } from './ocsp-client.ts';
+import { answerOcsp, type OcspReply, responderPorts } from './ocsp-responder.ts';
+import type { PathQuery } from './port.ts';
 import { responderIdentity } from './responder-identity.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const shutdown = new ShutdownStack();
-  const folder = listFolder(layout.fetchedLists, (error) =>
+  const folder = crlStore(layout.fetchedLists, (error) =>
     log.warn({ error: error.message }, 'could not store CRL on disk'),
   );
   shutdown.add(() => folder.written());
@@ -35,23 +35,23 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     log.fatal({ error: error.message }, 'the log cannot be followed');
     process.exit(1); // The supervisor starts it again.
   });
-  const { knowledge } = followed;
-  const { authorities } = knowledge;
-  const sources = { lists: fetchedLists(fetch, folder, nowMs), responders: responders(fetch, nowMs, folder) };
-  const local = localLists(settings.validate.listsFolder ?? null, log, nowMs);
+  const { index } = followed;
+  const { authorities } = index;
+  const sources = { lists: crlCache(fetch, folder, nowMs), responders: ocspClient(fetch, nowMs, folder) };
+  const local = localCrls(settings.validate.listsFolder ?? null, log, nowMs);
   const statusPorts = { authorities, local, ...sources, nowMs };
-  const port = validation(statusPorts, fetchedIssuers(fetch, nowMs));
+  const port = validation(statusPorts, issuerCache(fetch, nowMs));
   const identity = shutdown.add(responderIdentity(layout.responder, authorities, log));
-  const answering = answeringPorts(ledger, knowledge, identity, statusPorts);
-  const answer = (request: Uint8Array, asker: 'inside' | 'stranger'): Promise<OcspAnswer> =>
-    answerOcsp(answering, request, asker);
+  const responder = responderPorts(ledger, index, identity, statusPorts);
+  const response = (request: Uint8Array, client: 'inside' | 'stranger'): Promise<OcspReply> =>
+    answerOcsp(responder, request, client);
 
   const onFault: IpcService['onFault'] = (error, method) =>
     log.error({ method, error: (error as Error).message }, 'validate fault');
   const server = await ipcServer(layout.validateSocket, {
     calls: {
-      statusOf: (question: PathQuestion) => port.statusOf(question),
-      issuersOf: (question: { certificate: Uint8Array }) => port.issuersOf(question),
+      statusOf: (request: PathQuery) => port.statusOf(request),
+      issuersOf: (request: { certificate: Uint8Array }) => port.issuersOf(request),
     },
     streams: {
       /** An item at once, and whenever an earlier answer may not count any more. */
@@ -66,15 +66,15 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     },
     onFault,
   });
-  const forStrangers = await ipcServer(layout.ocspSocket, {
-    calls: { answer: ({ request }: { request: Uint8Array }) => answer(request, 'stranger') },
+  const publicServer = await ipcServer(layout.ocspSocket, {
+    calls: { answer: ({ request }: { request: Uint8Array }) => response(request, 'stranger') },
     onFault,
   });
-  shutdown.add(() => Promise.all([server.close(), forStrangers.close()]));
+  shutdown.add(() => Promise.all([server.close(), publicServer.close()]));
   const { ocsp } = settings.validate;
   if (ocsp) {
     const { ocspListener } = await import('./ocsp-listener.ts'); // Loaded on demand: HTTP alone takes 5 MB.
-    shutdown.add(await ocspListener(ocsp, (request) => answer(request, 'inside'), log));
+    shutdown.add(await ocspListener(ocsp, (request) => response(request, 'inside'), log));
   }
   return shutdown;
 };

@@ -6,37 +6,37 @@
 import { createHash, randomBytes, X509Certificate } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { TimeStampServer } from '#domain/pki/certificates/time-stamp-servers.ts';
-import { readTimeStampAnswer, writeTimeStampQuery } from '#node/formats/crypto/time-stamp/query.ts';
+import { readTimeStampResponse, writeTimeStampQuery } from '#node/formats/crypto/time-stamp/query.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
-import { serverSignIn } from '#node/pki/keys/basic-auth.ts';
+import { basicAuthHeader } from '#node/pki/keys/basic-auth.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Gets a time stamp for a signature from one of the servers that are set. */
-export type AnswerTimeStamp = (question: TimeStampQuestion) => Promise<TimeStampAnswer>;
+export type TimeStampProvider = (request: TimeStampRequest) => Promise<TimeStampResponse>;
 
 /** A time stamp for a signature that is being made. */
-export interface TimeStampQuestion {
+export interface TimeStampRequest {
   readonly signature: Uint8Array;
   /** Of the mail. */
   readonly receivedAtMs: number;
 }
 
-export type TimeStampAnswer =
+export type TimeStampResponse =
   | { readonly token: Uint8Array }
   /** `isLate`: the mail has waited long enough. */
   | { readonly token: null; readonly why: string; readonly isLate: boolean };
 
 /** A restart or a short outage passes; then the sender learns that the mail has not left. */
 const WAIT_MS_MAX = 3_600_000;
-const REST_MS_MIN = 5_000;
-const REST_MS_MAX = 60_000;
+const BACKOFF_MIN_MS = 5_000;
+const BACKOFF_MAX_MS = 60_000;
 
-interface Rest {
+interface Backoff {
   readonly untilMs: number;
   readonly forMs: number;
   readonly why: string;
@@ -47,32 +47,32 @@ interface TimeStampsPorts extends TimeStampPorts {
   readonly log: Log;
 }
 
-export function timeStamps(ports: TimeStampsPorts): AnswerTimeStamp {
+export function timeStamps(ports: TimeStampsPorts): TimeStampProvider {
   const { models, log, nowMs } = ports;
   /** By the version of the settings, too: what an operator has corrected is tried at once. */
-  const resting = new Map<string, Rest>();
+  const backoffs = new Map<string, Backoff>();
 
   return async ({ signature, receivedAtMs }) => {
     const { servers, version } = models.timeStamps;
-    const whys: string[] = [];
+    const reasons: string[] = [];
     for (const server of servers) {
       const name = `${version} ${server.url}`;
-      const rest = resting.get(name);
-      if (rest && nowMs() < rest.untilMs) {
-        whys.push(`${server.url}: ${rest.why}`);
+      const backoff = backoffs.get(name);
+      if (backoff && nowMs() < backoff.untilMs) {
+        reasons.push(`${server.url}: ${backoff.why}`);
         continue;
       }
-      const end = await askTimeStamp(ports, server, signature);
-      if (end.kind === 'stamped') {
-        resting.delete(name);
-        return { token: end.token };
+      const result = await requestTimeStamp(ports, server, signature);
+      if (result.kind === 'stamped') {
+        backoffs.delete(name);
+        return { token: result.token };
       }
-      log.warn({ url: server.url, why: end.why }, 'no time stamp');
-      const forMs = Math.min((rest?.forMs ?? REST_MS_MIN / 2) * 2, REST_MS_MAX);
-      resting.set(name, { untilMs: nowMs() + forMs, forMs, why: end.why });
-      whys.push(`${server.url}: ${end.why}`);
+      log.warn({ url: server.url, why: result.why }, 'no time stamp');
+      const forMs = Math.min((backoff?.forMs ?? BACKOFF_MIN_MS / 2) * 2, BACKOFF_MAX_MS);
+      backoffs.set(name, { untilMs: nowMs() + forMs, forMs, why: result.why });
+      reasons.push(`${server.url}: ${result.why}`);
     }
-    const why = whys.join('; ') || 'no time stamp server is set';
+    const why = reasons.join('; ') || 'no time stamp server is set';
     return { token: null, why, isLate: nowMs() - receivedAtMs > WAIT_MS_MAX };
   };
 }
@@ -81,21 +81,21 @@ export function timeStamps(ports: TimeStampsPorts): AnswerTimeStamp {
 // to this question, of now, by an authority that we trust for it.
 
 const TIMEOUT_MS = 10_000; // Usual ones answer within a tenth of a second; the mail waits for it.
-const ANSWER_BYTES_MAX = 200 * 1024; // What a signature can carry (node/formats/crypto/cms/read-signed.ts).
+const RESPONSE_BYTES_MAX = 200 * 1024; // What a signature can carry (node/formats/crypto/cms/read-signed.ts).
 const NONCE_BYTES = 8;
 /** A stamp of another time would prove something wrong for years. */
 const CLOCK_SKEW_MS = 5 * 60_000;
 
-const NAME_THE_CA = "add the CA of the server's TLS certificate to its trusted certificates (--trust)";
+const CA_HINT = "add the CA of the server's TLS certificate to its trusted certificates (--trust)";
 
 export interface TimeStampPorts {
   readonly fetch: Pick<FetchPort, 'exchange'>;
   readonly keys: Pick<KeysPort, 'openToken'>;
-  readonly judge: Pick<CertificateJudge, 'judgeSigner'>;
+  readonly judge: Pick<CertificateValidator, 'validateSigner'>;
   readonly nowMs: () => number;
 }
 
-export type TimeStampEnd =
+export type TimeStampResult =
   | {
       readonly kind: 'stamped';
       readonly token: Uint8Array;
@@ -105,33 +105,33 @@ export type TimeStampEnd =
   /** `why`: in words for operators. */
   | { readonly kind: 'failed'; readonly why: string };
 
-const failed = (why: string): TimeStampEnd => ({ kind: 'failed', why });
+const failed = (why: string): TimeStampResult => ({ kind: 'failed', why });
 
 /** Never rejects for what the server does; rejects as `keys` does. */
-export async function askTimeStamp(
+export async function requestTimeStamp(
   { fetch, keys, judge, nowMs }: TimeStampPorts,
   server: TimeStampServer,
   over: Uint8Array,
-): Promise<TimeStampEnd> {
+): Promise<TimeStampResult> {
   const { url, policy } = server;
   const imprint = createHash('sha256').update(over).digest();
   const nonce = BigInt(`0x${randomBytes(NONCE_BYTES).toString('hex')}`);
-  const answer = await fetch.exchange({
+  const response = await fetch.exchange({
     method: 'POST',
     url,
-    headers: { 'content-type': 'application/timestamp-query', ...(await serverSignIn(keys, server.user)) },
+    headers: { 'content-type': 'application/timestamp-query', ...(await basicAuthHeader(keys, server.user)) },
     body: writeTimeStampQuery({ imprint, nonce, policy }),
     alsoTrust:
       server.trusted.map((der) => new X509Certificate(fromBase64Url(der)).toString()).join('') || undefined,
     holdsOff: true,
     timeoutMs: TIMEOUT_MS,
-    bytesMax: ANSWER_BYTES_MAX,
+    bytesMax: RESPONSE_BYTES_MAX,
   });
-  if (answer.kind !== 'ok')
-    return failed(isUnknownCa(answer.code) ? `${answer.detail}; ${NAME_THE_CA}` : answer.detail);
-  if (answer.status === 401) return failed('it does not accept the user name and password');
-  if (answer.status !== 200) return failed(`it answers with the HTTP status ${answer.status}`);
-  const read = readTimeStampAnswer(answer.bytes);
+  if (response.kind !== 'ok')
+    return failed(isUnknownCa(response.code) ? `${response.detail}; ${CA_HINT}` : response.detail);
+  if (response.status === 401) return failed('it does not accept the user name and password');
+  if (response.status !== 200) return failed(`it answers with the HTTP status ${response.status}`);
+  const read = readTimeStampResponse(response.bytes);
   if (read.kind === 'refused') return failed(read.why);
   const stamp = readTimeStamp(read.token, over);
   if (stamp === null || stamp.nonce !== nonce) return failed('its time stamp is not one for this signature');
@@ -143,16 +143,16 @@ export async function askTimeStamp(
     );
   }
   const { certificate, certificates: others } = stamp;
-  const question = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
-  const { problem, identity } = await judge.judgeSigner(question);
+  const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
+  const { problem, identity } = await judge.validateSigner(request);
   // Whoever reads the signature asks that himself, and perhaps years later.
   if (problem !== null && problem !== 'revocation-unknown') {
-    return failed(`the certificate of ${identity.name} is no good: ${WHY[problem] ?? problem}`);
+    return failed(`the certificate of ${identity.name} is no good: ${PROBLEM_TEXTS[problem] ?? problem}`);
   }
   return { kind: 'stamped', token: read.token, atMs: stamp.atMs, authority: identity.name };
 }
 
-const WHY: Readonly<Record<string, string>> = {
+const PROBLEM_TEXTS: Readonly<Record<string, string>> = {
   'not-trusted': 'no authority that is trusted for time stamps stands behind it',
   'issuer-unavailable': 'its CA certificate could not be downloaded',
   'wrong-usage': 'it is not for time stamps alone',

@@ -24,7 +24,7 @@ export const certificatePath = (folder: string): string => join(folder, 'certifi
 /** DER of all certificates in a PEM file. */
 export const certificatesIn = (pem: Buffer): Uint8Array[] =>
   (pem.toString('latin1').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
-    (one) => new X509Certificate(one).raw,
+    (item) => new X509Certificate(item).raw,
   );
 
 /** PEM. */
@@ -34,7 +34,7 @@ export interface ServerCertificate {
 }
 
 /** Written as a whole. */
-export function writeWhole(path: string, content: string, mode: number): void {
+export function writeAtomically(path: string, content: string, mode: number): void {
   writeFileSync(`${path}.tmp`, content, { mode });
   renameSync(`${path}.tmp`, path);
 }
@@ -42,15 +42,19 @@ export function writeWhole(path: string, content: string, mode: number): void {
 /** P-256: every TLS 1.2 implementation has it, and a key is made in no time. */
 function makeKey(folder: string): void {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  writeWhole(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), FILE_MODE);
+  writeAtomically(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), FILE_MODE);
   // Last: whoever finds it finds the key that it belongs to.
-  writeWhole(publicKeyPath(folder), publicKey.export({ type: 'spki', format: 'pem' }).toString(), SHOWN_MODE);
+  writeAtomically(
+    publicKeyPath(folder),
+    publicKey.export({ type: 'spki', format: 'pem' }).toString(),
+    SHOWN_MODE,
+  );
 }
 
-/** Null also for the one that was `told`: parsing it twice a second would be most of what an idle process does. */
-function certificateOf(folder: string, told: Buffer | null): ServerCertificate | null {
+/** Null also for the one that was `previous`: parsing it twice a second would be most of what an idle process does. */
+function certificateOf(folder: string, previous: Buffer | null): ServerCertificate | null {
   const cert = readIfExists(certificatePath(folder));
-  if (!cert || told?.equals(cert)) return null;
+  if (!cert || previous?.equals(cert)) return null;
   const key = readIfExists(keyPath(folder));
   if (!key) return null;
   return new X509Certificate(cert).publicKey.equals(createPublicKey(key)) ? { cert, key } : null;
@@ -66,19 +70,19 @@ export function followCertificate(
   on: (certificate: ServerCertificate) => void,
 ): () => void {
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  let told: Buffer | null = null;
-  const look = (): void => {
+  let previous: Buffer | null = null;
+  const poll = (): void => {
     try {
       if (readIfExists(publicKeyPath(folder)) === null) makeKey(folder);
-      const found = certificateOf(folder, told);
+      const found = certificateOf(folder, previous);
       if (!found) return;
-      told = found.cert;
+      previous = found.cert;
       on(found);
     } catch (error) {
       log.error({ error: (error as Error).message }, 'own TLS certificate not read');
     }
   };
-  look();
-  const timer = setInterval(look, POLL_MS);
+  poll();
+  const timer = setInterval(poll, POLL_MS);
   return () => clearInterval(timer);
 }

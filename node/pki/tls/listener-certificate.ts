@@ -19,7 +19,7 @@ export interface ListenerCertificate {
   stop(): void;
 }
 
-type Part = Parameters<typeof givenCertificate>[1];
+type Part = Parameters<typeof configuredCertificate>[1];
 
 const CERTIFICATE_WAIT_MS = 30_000; // For the authority at the first start; then the supervisor tries again.
 const POLL_MS = 3000; // Whoever has uploaded a certificate looks at once whether it is shown.
@@ -30,8 +30,8 @@ export async function listenerCertificate(
   part: Part,
   pollMs: number = POLL_MS,
 ): Promise<ListenerCertificate> {
-  const given = givenCertificate(settings, part);
-  if (given) return ofFiles(given, (known) => givenCertificate(settings, part, known), log, pollMs);
+  const given = configuredCertificate(settings, part);
+  if (given) return ofFiles(given, (known) => configuredCertificate(settings, part, known), log, pollMs);
   // `receive` does not wait for the own authority: mail is accepted without STARTTLS meanwhile.
   if ((part === 'web' || part === 'publish') && settings[part]?.tls === 'own-ca')
     return ofOwnAuthority({ web: layout.webTls, publish: layout.publishTls }[part], log);
@@ -45,9 +45,9 @@ function ofFiles(
   pollMs: number,
 ): ListenerCertificate {
   let known = first;
-  let told = '';
+  let previous = '';
   let use: (certificate: ServerCertificate) => void = () => {};
-  const look = (): void => {
+  const poll = (): void => {
     try {
       const found = read(known);
       if (found === null || (found.cert.equals(known.cert) && found.key.equals(known.key))) return;
@@ -57,11 +57,11 @@ function ofFiles(
     } catch (error) {
       // Half of the two files may be written already: the old ones serve, and it is looked again.
       const { message } = error as Error;
-      if (message !== told) log.warn({ error: message }, 'renewed certificate not taken');
-      told = message;
+      if (message !== previous) log.warn({ error: message }, 'renewed certificate not taken');
+      previous = message;
     }
   };
-  const timer = setInterval(look, pollMs);
+  const timer = setInterval(poll, pollMs);
   return {
     first,
     onNew: (renew) => {
@@ -100,7 +100,7 @@ async function ofOwnAuthority(folder: string, log: Log): Promise<ListenerCertifi
 
 export const TLS_PARTS = ['receive', 'web', 'portal', 'publish', 'webmail'] as const;
 
-class WrongFile extends SettingsError {
+class CertificateFileError extends SettingsError {
   readonly entry: IgnoredSetting;
 
   constructor(entry: IgnoredSetting) {
@@ -110,20 +110,20 @@ class WrongFile extends SettingsError {
 }
 
 /** A server that runs goes on with its former certificate when a renewal has left such a file, until that one ends. */
-export function wrongCertificateFiles(settings: Settings): IgnoredSetting[] {
+export function invalidCertificateFiles(settings: Settings): IgnoredSetting[] {
   return TLS_PARTS.flatMap((part) => {
     try {
-      givenCertificate(settings, part);
+      configuredCertificate(settings, part);
       return [];
     } catch (error) {
-      if (error instanceof WrongFile) return [error.entry];
+      if (error instanceof CertificateFileError) return [error.entry];
       throw error;
     }
   });
 }
 
 /** Null when the part names no files. `known` is not examined again when the files still hold it. Throws SettingsError. */
-export function givenCertificate(
+export function configuredCertificate(
   settings: Settings,
   part: (typeof TLS_PARTS)[number],
   known?: ServerCertificate,
@@ -131,7 +131,10 @@ export function givenCertificate(
   const { tlsCertificate, tlsKey } = settings[part] ?? {};
   if (!tlsCertificate || !tlsKey) return null;
   const refuse = (name: string, path: string, problem: string): never => {
-    throw new WrongFile({ place: settingPlace(settings, [part, name]), problem: `${path} ${problem}` });
+    throw new CertificateFileError({
+      place: settingPlace(settings, [part, name]),
+      problem: `${path} ${problem}`,
+    });
   };
   const read = (name: string, path: string): string => {
     let text: string;
@@ -160,12 +163,12 @@ export function givenCertificate(
     );
   if (/-----BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(key))
     refuse('tlsKey', tlsKey, 'has a password: take it off with openssl pkey');
-  if (!belongs(cert, key)) refuse('tlsKey', tlsKey, `is not the key of ${tlsCertificate}`);
+  if (!keyMatches(cert, key)) refuse('tlsKey', tlsKey, `is not the key of ${tlsCertificate}`);
   return { cert: Buffer.from(cert), key: Buffer.from(key) };
 }
 
 /** What OpenSSL cannot read here fails in the server, with its own words. */
-function belongs(cert: string, key: string): boolean {
+function keyMatches(cert: string, key: string): boolean {
   try {
     return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
   } catch {

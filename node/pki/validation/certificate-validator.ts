@@ -11,7 +11,7 @@ import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignatureProblem } from '#domain/mail/verdict.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { addressesOf, domainsNamed } from '#node/formats/crypto/x509/mail-usage.ts';
@@ -23,17 +23,17 @@ import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { silentIssuers } from './issuers-without-status.ts';
-import { missingIssuers, topOf } from './missing-issuers.ts';
+import { missingIssuers, topOfChain } from './missing-issuers.ts';
 import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
-import { type CertificateJudge, LookupFailed } from './port.ts';
+import { type CertificateValidator, LookupFailed } from './port.ts';
 
 const VERDICT_MS = 5 * 60_000; // A revocation elsewhere is seen within five minutes after `validate` knows of it.
 const UNKNOWN_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
 const VERDICTS_MAX = 20_000; // Partners of a large house; a verdict is some hundred octets.
-const PATIENCE_MS = 12_000; // A mail may wait this long for the servers of a stranger's CA.
-const TRUSTED_PATIENCE_MS = 1_000; // An operator has vouched for it: only who contradicts at once is heard for this mail.
+const TIMEOUT_MS = 12_000; // A mail may wait this long for the servers of a stranger's CA.
+const TRUSTED_TIMEOUT_MS = 1_000; // An operator has vouched for it: only who contradicts at once is heard for this mail.
 
-interface Question {
+interface ValidationRequest {
   readonly leaf: X509Certificate;
   readonly others: readonly X509Certificate[];
   readonly usage: PathUsage;
@@ -44,20 +44,20 @@ interface Question {
   readonly below?: readonly X509Certificate[];
 }
 
-interface Judged extends PathVerdict {
+interface ValidationResult extends PathVerdict {
   /** What `validate` said about the certificates of the paths that were tried. */
   readonly statuses?: readonly CertificateStatus[];
   /** There is no path, and a missing CA certificate could not be fetched: the reason. */
   readonly issuerProblem?: string;
 }
 
-export function certificateJudge(
+export function certificateValidator(
   models: ReadModels,
   validate: Omit<ValidateClient, 'close'>,
   nowMs: () => number,
   /** Told of a signer whose way up ends with an authority that is not trusted. */
   onUntrusted: (signer: X509Certificate, authority: X509Certificate) => void = () => {},
-): CertificateJudge {
+): CertificateValidator {
   let revision = '';
   let anchors = new CertificatePool();
   let clockAnchors = anchors; // With those that are trusted for time stamps only.
@@ -65,7 +65,7 @@ export function certificateJudge(
   let partnersAuthorities = new Map<string, X509Certificate>();
   let authorities = new CertificatePool();
   const silent = silentIssuers(nowMs);
-  const verdicts = new Map<string, Judged & { readonly untilMs: number }>();
+  const verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
   const revisionNow = (): string =>
     [
       models.authorities.revision,
@@ -87,10 +87,10 @@ export function certificateJudge(
     anchors = new CertificatePool([...[...models.authorities.anchors()].map(read), ...roots]);
     const clocks = models.timeStamps.servers.flatMap(({ trusted }) => trusted.map(readDer));
     clockAnchors = new CertificatePool([...anchors.all(), ...clocks]);
-    const accepted = models.certificates.authorities().filter((one) => !isRefused(one));
+    const accepted = models.certificates.authorities().filter((item) => !isRefused(item));
     const before = partnersAuthorities;
-    const readOnce = (one: KnownCertificate) => before.get(one.facts.sha256) ?? read(one);
-    partnersAuthorities = new Map(accepted.map((one) => [one.facts.sha256, readOnce(one)]));
+    const readOnce = (item: KnownCertificate) => before.get(item.facts.sha256) ?? read(item);
+    partnersAuthorities = new Map(accepted.map((item) => [item.facts.sha256, readOnce(item)]));
     authorities = new CertificatePool([...own, ...partnersAuthorities.values()]);
   }
 
@@ -102,24 +102,26 @@ export function certificateJudge(
   }
 
   /** Rejects with `unavailable` when the `validate` process is away. `isVouchedFor`: its path does not matter. */
-  async function judge(question: Question, isVouchedFor = false): Promise<Judged> {
+  async function evaluate(request: ValidationRequest, isVouchedFor = false): Promise<ValidationResult> {
     refresh();
-    const said = recordedVerdict(models.certificates.get(question.leaf.sha256), question.provenAtMs);
-    const isByPath = question.below !== undefined && said === 'trusted';
-    const recorded = isByPath ? 'by-path' : isVouchedFor && said === 'by-path' ? 'trusted' : said;
+    const result = recordedVerdict(models.certificates.get(request.leaf.sha256), request.provenAtMs);
+    const isByPath = request.below !== undefined && result === 'trusted';
+    const recorded = isByPath ? 'by-path' : isVouchedFor && result === 'by-path' ? 'trusted' : result;
     if (recorded !== 'by-path' && recorded !== 'trusted') {
       return noPath(recorded);
     }
-    const key = `${recorded}|${keyOf(question)}`;
+    const key = `${recorded}|${keyOf(request)}`;
     const known = verdicts.get(key);
     if (known && known.untilMs > nowMs()) return known;
-    const judged: Judged = await (recorded === 'trusted' ? judgeTrusted(question) : judgeByPath(question));
+    const checked: ValidationResult = await (recorded === 'trusted'
+      ? validateTrusted(request)
+      : validateByPath(request));
     // Lists may leave out what has ended (RFC 5280 §3.3): their silence says nothing of one that is judged as of earlier.
-    const isOver = judged.problem === null && question.leaf.notAfterMs < nowMs();
-    const verdict = isOver ? { ...judged, unchecked: true } : judged;
+    const isOver = checked.problem === null && request.leaf.notAfterMs < nowMs();
+    const verdict = isOver ? { ...checked, unchecked: true } : checked;
     if (revisionNow() !== revision) return verdict; // Asked before the change that came meanwhile.
     if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
-    const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.nobodySays);
+    const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
     const forMs = isPending || verdict.issuerProblem ? UNKNOWN_MS : VERDICT_MS;
     const ends = (verdict.statuses ?? []).flatMap((status) =>
       status.kind === 'good' ? [status.untilMs] : [],
@@ -143,13 +145,13 @@ export function certificateJudge(
     }
   }
 
-  async function judgeByPath(question: Question): Promise<Judged> {
-    const { leaf, others: sent, usage, atMs, provenAtMs, below } = question;
+  async function validateByPath(query: ValidationRequest): Promise<ValidationResult> {
+    const { leaf, others: sent, usage, atMs, provenAtMs, below } = query;
     const trusted = usage === 'time-stamp' ? clockAnchors : anchors;
     const demand = { usage, atMs, anchors: below ? new CertificatePool(below) : trusted };
     const request = { ...demand, intermediates: knownAuthorities(sent) };
     const problems: string[] = [];
-    const others = [...sent, ...(await missingIssuers(leaf, request, (one) => issuersOf(one, problems)))];
+    const others = [...sent, ...(await missingIssuers(leaf, request, (item) => issuersOf(item, problems)))];
     const intermediates = knownAuthorities(others);
     const statuses: CertificateStatus[] = [];
     const verdict = await pathVerdict(
@@ -157,19 +159,25 @@ export function certificateJudge(
       provenAtMs,
       async (path) => {
         const ofPath = await silent.statusOf(path, () =>
-          validate.statusOf({ path: dersOf(path), others: dersOf(others), patienceMs: PATIENCE_MS }),
+          validate.statusOf({ path: dersOf(path), others: dersOf(others), timeoutMs: TIMEOUT_MS }),
         );
         statuses.push(...ofPath);
         return ofPath;
       },
     );
     if (verdict.problem === 'not-trusted' && usage === 'sign' && !below)
-      onUntrusted(leaf, topOf(leaf, intermediates));
+      onUntrusted(leaf, topOfChain(leaf, intermediates));
     const [issuerProblem] = verdict.problem === 'not-trusted' ? problems : [];
     return { ...verdict, statuses, ...(issuerProblem && { issuerProblem }) };
   }
 
-  async function judgeTrusted({ leaf, others, usage, atMs, provenAtMs }: Question): Promise<Judged> {
+  async function validateTrusted({
+    leaf,
+    others,
+    usage,
+    atMs,
+    provenAtMs,
+  }: ValidationRequest): Promise<ValidationResult> {
     const verdict = (
       problem: SignatureProblem | null,
       revokedLaterAtMs: number | null = null,
@@ -182,14 +190,14 @@ export function certificateJudge(
     const problem = validNow(leaf, usage, atMs);
     if (problem !== null) return verdict(problem);
     const issuers = [...anchors.issuersOf(leaf), ...knownAuthorities(others).issuersOf(leaf)];
-    const isIssuer = (one: X509Certificate): boolean => one.sha256 !== leaf.sha256 && leaf.isSignedBy(one);
+    const isIssuer = (item: X509Certificate): boolean => item.sha256 !== leaf.sha256 && leaf.isSignedBy(item);
     // A directory brings none along, and no operator has looked at it.
     const isToFetch = models.certificates.get(leaf.sha256)?.origin === 'directory' && !leaf.isSelfIssued;
     const issuer = issuers.find(isIssuer) ?? (isToFetch ? (await issuersOf(leaf)).find(isIssuer) : undefined);
     if (!issuer) return verdict(null);
-    const question = { path: dersOf([leaf, issuer]), others: dersOf(others) };
+    const request = { path: dersOf([leaf, issuer]), others: dersOf(others) };
     const [status] = await silent.statusOf([leaf, issuer], () =>
-      validate.statusOf({ ...question, patienceMs: TRUSTED_PATIENCE_MS }),
+      validate.statusOf({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
     );
     if (status?.kind !== 'revoked') return { ...verdict(null), statuses: status ? [status] : [] };
     return isRevokedFor(status, provenAtMs) ? verdict('revoked') : verdict(null, status.atMs);
@@ -202,30 +210,32 @@ export function certificateJudge(
       return revisionNow();
     },
     async mayEncrypt(certificate) {
-      const leaf = rememberedCertificate(fromBase64Url(certificate.facts.der));
-      const { problem, statuses = [], issuerProblem } = await judge({ leaf, others: [], ...toEncrypt() });
+      const leaf = cachedCertificate(fromBase64Url(certificate.facts.der));
+      const { problem, statuses = [], issuerProblem } = await evaluate({ leaf, others: [], ...toEncrypt() });
       if (issuerProblem) throw new LookupFailed('key-lookup-failed', issuerProblem);
       if (problem === 'revocation-unknown') {
-        const whys = statuses.flatMap((one) => (one.kind === 'unknown' && !one.nobodySays ? [one.why] : []));
-        throw new LookupFailed(problem, [...new Set(whys)].join('; '));
+        const reasons = statuses.flatMap((item) =>
+          item.kind === 'unknown' && !item.noSource ? [item.why] : [],
+        );
+        throw new LookupFailed(problem, [...new Set(reasons)].join('; '));
       }
       return problem === null;
     },
     async isRevoked(certificate) {
-      const leaf = rememberedCertificate(fromBase64Url(certificate.facts.der));
-      const question = { leaf, others: [], ...toEncrypt() };
+      const leaf = cachedCertificate(fromBase64Url(certificate.facts.der));
+      const request = { leaf, others: [], ...toEncrypt() };
       const isVouchedFor = certificate.trust === 'trusted';
-      return (await judge(question, isVouchedFor).catch(unknownWhenAway)).problem === 'revoked';
+      return (await evaluate(request, isVouchedFor).catch(unknownIfUnavailable)).problem === 'revoked';
     },
     async pathToEncrypt(der, sent) {
-      const leaf = rememberedCertificate(der);
+      const leaf = cachedCertificate(der);
       const others = sent.flatMap(readableCertificate);
-      const { problem, path, issuerProblem } = await judge({ leaf, others, ...toEncrypt() });
+      const { problem, path, issuerProblem } = await evaluate({ leaf, others, ...toEncrypt() });
       return { path, problem, ...(issuerProblem && { isIssuerUnavailable: true }) };
     },
-    async judgeSigner({ certificate, others, atMs, isProven, purpose }) {
-      const leaf = rememberedCertificate(certificate);
-      const question: Question = {
+    async validateSigner({ certificate, others, atMs, isProven, purpose }) {
+      const leaf = cachedCertificate(certificate);
+      const request: ValidationRequest = {
         leaf,
         others: others.flatMap(readableCertificate),
         usage: purpose ?? 'sign',
@@ -237,7 +247,7 @@ export function certificateJudge(
         unchecked,
         revokedLaterAtMs: byIssuerAtMs,
         issuerProblem,
-      } = await judge(question).catch(unknownWhenAway);
+      } = await evaluate(request).catch(unknownIfUnavailable);
       // Only a later revocation leaves no problem; its issuer may know nothing of one that was recorded here.
       const hereAtMs = problem === null ? models.certificates.get(leaf.sha256)?.revocation?.at : null;
       const revokedLaterAtMs = byIssuerAtMs ?? hereAtMs ?? null;
@@ -250,10 +260,13 @@ export function certificateJudge(
         ...(unchecked && { revocationUnchecked: true as const }),
         ...(revokedLaterAtMs !== null && { revokedLaterAtMs }),
       };
-      const domainsWith = (wanted: SignatureProblem | null): Promise<string[]> =>
+      const domainsWith = (requested: SignatureProblem | null): Promise<string[]> =>
         gatewayDomains(models, leaf, async (voucher) => {
-          const asked = Array.isArray(voucher) ? { ...question, below: voucher } : question;
-          return (await judge(asked, voucher === 'operator').catch(unknownWhenAway)).problem === wanted;
+          const pending = Array.isArray(voucher) ? { ...request, below: voucher } : request;
+          return (
+            (await evaluate(pending, voucher === 'operator').catch(unknownIfUnavailable)).problem ===
+            requested
+          );
         });
       const gatewayOf = await domainsWith(null);
       const uncheckedGatewayOf = gatewayOf.length > 0 ? [] : await domainsWith('revocation-unknown');
@@ -277,8 +290,8 @@ function recordedVerdict(
 ): SignatureProblem | 'trusted' | 'by-path' {
   if (!known) return 'by-path';
   const { revocation } = known;
-  const said = revocation && ({ kind: 'revoked', atMs: revocation.at, reason: revocation.reason } as const);
-  if (known.status === 'revoked' && (!said || isRevokedFor(said, provenAtMs))) return 'revoked';
+  const result = revocation && ({ kind: 'revoked', atMs: revocation.at, reason: revocation.reason } as const);
+  if (known.status === 'revoked' && (!result || isRevokedFor(result, provenAtMs))) return 'revoked';
   if (known.trust === 'distrusted') return 'not-trusted';
   return known.trust === 'trusted' ? 'trusted' : 'by-path';
 }
@@ -289,7 +302,7 @@ function validNow(leaf: X509Certificate, usage: PathUsage, atMs: number): Signat
 }
 
 /** A mail that came in is delivered with what is known; only one that leaves waits. */
-function unknownWhenAway(error: Error & { readonly code?: unknown }): Judged {
+function unknownIfUnavailable(error: Error & { readonly code?: unknown }): ValidationResult {
   if (error.code !== 'unavailable') throw error;
   return noPath('revocation-unknown');
 }
@@ -297,11 +310,11 @@ function unknownWhenAway(error: Error & { readonly code?: unknown }): Judged {
 const dersOf = (certificates: readonly X509Certificate[]): Uint8Array[] => certificates.map(({ der }) => der);
 
 function readableCertificate(der: Uint8Array): X509Certificate[] {
-  const certificate = tryParse(() => rememberedCertificate(der));
+  const certificate = tryParse(() => cachedCertificate(der));
   return certificate instanceof X509Error ? [] : [certificate]; // Unreadable input cannot help to build a path.
 }
 
-function keyOf({ leaf, others, usage, atMs, provenAtMs, below }: Question): string {
+function keyOf({ leaf, others, usage, atMs, provenAtMs, below }: ValidationRequest): string {
   const ids = (certificates: readonly X509Certificate[]): string =>
     certificates.map(({ sha256 }) => sha256).join();
   // What a stranger sends along must not be taken for an authority that an operator chose.
@@ -345,7 +358,7 @@ function voucherFor(models: ReadModels, leaf: X509Certificate, domain: string): 
     const known = certificates.get(sha256);
     if (!known?.facts.usages.includes('ca') || known.status !== 'known' || known.trust === 'distrusted')
       return [];
-    return [rememberedCertificate(fromBase64Url(known.facts.der))];
+    return [cachedCertificate(fromBase64Url(known.facts.der))];
   });
   return authorities.length > 0 ? authorities : undefined;
 }

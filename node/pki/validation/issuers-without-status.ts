@@ -14,7 +14,7 @@ type StatusOfPath = (path: CertificatePath) => Promise<readonly CertificateStatu
 
 export interface SilentIssuers {
   /** `ask`: for all that is not known here. */
-  statusOf(path: CertificatePath, ask: StatusOfPath): ReturnType<ValidatePort['statusOf']>;
+  statusOf(path: CertificatePath, query: StatusOfPath): ReturnType<ValidatePort['statusOf']>;
   clear(): void;
 }
 
@@ -23,16 +23,16 @@ export function silentIssuers(nowMs: () => number): SilentIssuers {
   const known = new Map<string, { readonly status: CertificateStatus; readonly untilMs: number }>();
 
   function knownOf(certificate: X509Certificate, issuer: X509Certificate): CertificateStatus | null {
-    const said = known.get(issuer.sha256);
-    return said && said.untilMs > nowMs() && namesNobody(certificate) ? said.status : null;
+    const result = known.get(issuer.sha256);
+    return result && result.untilMs > nowMs() && hasNoRevocationUrls(certificate) ? result.status : null;
   }
 
   return {
-    async statusOf(path, ask) {
+    async statusOf(path, query) {
       const issued = path.slice(0, -1).map((certificate, i) => ({ certificate, issuer: path[i + 1]! }));
       const here = issued.flatMap(({ certificate, issuer }) => knownOf(certificate, issuer) ?? []);
       if (here.length === issued.length) return here;
-      const statuses = await ask(path);
+      const statuses = await query(path);
       for (const [i, { issuer }] of issued.entries()) {
         const status = statuses[i];
         if (status?.kind === 'unknown' && status.forAllOfIssuer)
@@ -44,5 +44,5 @@ export function silentIssuers(nowMs: () => number): SilentIssuers {
   };
 }
 
-const namesNobody = ({ extensions }: X509Certificate): boolean =>
+const hasNoRevocationUrls = ({ extensions }: X509Certificate): boolean =>
   extensions.crlUrls.length + extensions.deltaUrls.length + extensions.ocspUrls.length === 0;

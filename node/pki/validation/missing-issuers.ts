@@ -19,10 +19,10 @@ export async function missingIssuers(
     const intermediates = new CertificatePool([...request.intermediates.all(), ...found]);
     const result = findPath(leaf, { ...request, intermediates });
     if (result.ok || result.problem !== 'no-path') return found;
-    const top = topOf(leaf, intermediates);
+    const top = topOfChain(leaf, intermediates);
     if (top.isSelfIssued || top.extensions.issuerUrls.length === 0) return found;
     const issuers = await fetchIssuers(top);
-    if (!issuers.some((one) => top.isSignedBy(one))) return found;
+    if (!issuers.some((item) => top.isSignedBy(item))) return found;
     found.push(...issuers);
   }
   return found;
@@ -31,15 +31,15 @@ export async function missingIssuers(
 const SIGNATURES_MAX = 64; // As for a path: a mail may bring a hundred authorities of one name.
 
 /** Where the way up from the leaf ends, as far as that many signatures lead. */
-export function topOf(leaf: X509Certificate, intermediates: CertificatePool): X509Certificate {
-  const way = [leaf];
+export function topOfChain(leaf: X509Certificate, intermediates: CertificatePool): X509Certificate {
+  const chain = [leaf];
   let signaturesLeft = SIGNATURES_MAX;
   for (;;) {
-    const last = way.at(-1) as X509Certificate;
+    const last = chain.at(-1) as X509Certificate;
     const next = intermediates
       .issuersOf(last)
-      .find((one) => !way.includes(one) && signaturesLeft-- > 0 && last.isSignedBy(one));
+      .find((item) => !chain.includes(item) && signaturesLeft-- > 0 && last.isSignedBy(item));
     if (!next) return last;
-    way.push(next);
+    chain.push(next);
   }
 }

@@ -5,7 +5,7 @@
 import type { SignatureProblem } from '#domain/mail/verdict.ts';
 import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts';
 import type { PathFault, PathProblem } from '#node/formats/crypto/x509/path-validation.ts';
-import { leavesUntouched } from '#node/formats/crypto/x509/revocation.ts';
+import { isSignatureUnaffected } from '#node/formats/crypto/x509/revocation.ts';
 import type { CertificateStatus } from '#node/pki/revocation/port.ts';
 
 const PATHS_MAX = 4; // Of a mesh of cross-certificates; each may cost the time of a silent server.
@@ -25,7 +25,7 @@ export function isRevokedFor(
   status: CertificateStatus,
   provenAtMs: number | null,
 ): status is CertificateStatus & { kind: 'revoked' } {
-  return status.kind === 'revoked' && (provenAtMs === null || !leavesUntouched(status, provenAtMs));
+  return status.kind === 'revoked' && (provenAtMs === null || !isSignatureUnaffected(status, provenAtMs));
 }
 
 /** `statusOf` tells it of each certificate but the anchor. */
@@ -36,15 +36,15 @@ export async function pathVerdict(
 ): Promise<PathVerdict> {
   const lost = new Set<string>();
   let best: PathVerdict | null = null;
-  for (let judged = 0; judged < PATHS_MAX; ) {
+  for (let checked = 0; checked < PATHS_MAX; ) {
     const next = paths.next();
     if (next.done) return best ?? noPath(problemOf(next.value.problem));
     const path = next.value;
     // Another certificate for a stolen key makes nothing better.
     if (path.some(({ publicKeySha256 }) => lost.has(publicKeySha256))) continue;
-    judged += 1;
+    checked += 1;
     const statuses = await statusOf(path);
-    const verdict = { ...saidOf(statuses, provenAtMs), path };
+    const verdict = { ...summarise(statuses, provenAtMs), path };
     if (verdict.problem === null && !verdict.unchecked) return verdict;
     if (statuses[0] && isRevokedFor(statuses[0], provenAtMs)) return verdict; // By its issuer, which is the same on every path.
     if (best === null || rankOf(verdict) < rankOf(best)) best = verdict;
@@ -63,13 +63,13 @@ export const noPath = (problem: SignatureProblem): PathVerdict => ({
   path: null,
 });
 
-function saidOf(
+function summarise(
   statuses: readonly CertificateStatus[],
   provenAtMs: number | null,
 ): Omit<PathVerdict, 'path'> {
   if (statuses.some((status) => isRevokedFor(status, provenAtMs))) return noPath('revoked');
   const unknown = statuses.filter((status) => status.kind === 'unknown');
-  if (unknown.some(({ nobodySays }) => !nobodySays)) return noPath('revocation-unknown');
+  if (unknown.some(({ noSource }) => !noSource)) return noPath('revocation-unknown');
   const later = statuses.flatMap((status) => (status.kind === 'revoked' ? [status.atMs] : []));
   const revokedLaterAtMs = later.length > 0 ? Math.min(...later) : null;
   return { problem: null, unchecked: unknown.length > 0, revokedLaterAtMs };

@@ -6,7 +6,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 
 /** Is this certificate good for a signature, at that time? */
-export interface SignerQuestion {
+export interface SignerQuery {
   readonly certificate: Uint8Array;
   /** Other certificates and CRLs that came with the message: material for the path, never anchors. */
   readonly others: readonly Uint8Array[];
@@ -17,7 +17,7 @@ export interface SignerQuestion {
   readonly purpose?: 'time-stamp';
 }
 
-export interface SignerAnswer {
+export interface SignerResult {
   readonly problem: SignatureProblem | null;
   readonly identity: SignerIdentity;
   /** Mail domains for whose people it signs, as the certificate of their gateway, whatever `problem` says; absent: none. */
@@ -27,7 +27,7 @@ export interface SignerAnswer {
 }
 
 /** Judges certificates by path, time, usage and revocation; remembers its verdicts for a while. */
-export interface CertificateJudge {
+export interface CertificateValidator {
   /** Another one whenever earlier verdicts may not count any more. */
   readonly revision: string;
   /** Rejects with `LookupFailed` when its CA cannot be reached, and with `unavailable` when `validate` is down. */
@@ -36,7 +36,7 @@ export interface CertificateJudge {
   isRevoked(certificate: KnownCertificate): Promise<boolean>;
   /** The path of a certificate that is not known yet, leaf first. `others`: what came along, in DER. */
   pathToEncrypt(certificate: Uint8Array, others: readonly Uint8Array[]): Promise<PathToEncrypt>;
-  judgeSigner(question: SignerQuestion): Promise<SignerAnswer>;
+  validateSigner(request: SignerQuery): Promise<SignerResult>;
 }
 
 export interface PathToEncrypt {

@@ -51,7 +51,7 @@ export function watchAuthorities(
   layout: Pick<Layout, 'seenAuthorities'>,
   nowMs: () => number,
 ): AuthorityWatch {
-  const seen = new Map(readSeenAuthorities(layout).map((one) => [one.sha256, one]));
+  const seen = new Map(readSeenAuthorities(layout).map((item) => [item.sha256, item]));
   const authorityOf = new Map<string, X509Certificate>();
   let writing: NodeJS.Timeout | null = null;
 
@@ -99,7 +99,7 @@ function usedAgain(
   address: string | undefined,
   atMs: number,
 ): SeenAuthority {
-  const others = (before?.addresses ?? []).filter((one) => one !== address);
+  const others = (before?.addresses ?? []).filter((item) => item !== address);
   const latest = address === undefined ? [] : [address.slice(0, ADDRESS_CHARS_MAX)];
   return {
     sha256,

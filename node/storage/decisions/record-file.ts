@@ -90,20 +90,20 @@ export async function linesOfRecords(
   path: string,
   openBox: (box: Uint8Array) => Promise<Uint8Array>,
 ): Promise<string[]> {
-  const octets = readIfExists(path);
-  if (!octets) return [];
-  if (octets.length < HEAD_BYTES || !octets.subarray(0, MAGIC.length).equals(MAGIC)) return [];
-  const start = HEAD_BYTES + octets.readUInt16BE(MAGIC.length);
-  if (octets.length <= start) return [];
-  const key = createSecretKey(await openBox(octets.subarray(HEAD_BYTES, start)));
+  const bytes = readIfExists(path);
+  if (!bytes) return [];
+  if (bytes.length < HEAD_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) return [];
+  const start = HEAD_BYTES + bytes.readUInt16BE(MAGIC.length);
+  if (bytes.length <= start) return [];
+  const key = createSecretKey(await openBox(bytes.subarray(HEAD_BYTES, start)));
   const lines: string[] = [];
   let at = start;
-  for (let index = 0; at + LENGTH_BYTES <= octets.length; index += 1) {
-    const sizeBytes = octets.readUInt32BE(at);
+  for (let index = 0; at + LENGTH_BYTES <= bytes.length; index += 1) {
+    const sizeBytes = bytes.readUInt32BE(at);
     const end = at + LENGTH_BYTES + sizeBytes;
     // Being written, or cut off by a crash, which may leave zeros.
-    if (end > octets.length || sizeBytes < TAG_BYTES) break;
-    const piece = octets.subarray(at + LENGTH_BYTES, end);
+    if (end > bytes.length || sizeBytes < TAG_BYTES) break;
+    const piece = bytes.subarray(at + LENGTH_BYTES, end);
     const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(index), { authTagLength: TAG_BYTES });
     decipher.setAuthTag(piece.subarray(piece.length - TAG_BYTES));
     const packed = decipher.update(piece.subarray(0, piece.length - TAG_BYTES));

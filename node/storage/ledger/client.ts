@@ -32,7 +32,8 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
   const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
   const closed = new AbortController();
 
-  const again = <T>(ask: () => Promise<T>): Promise<T> => repeated(ask, waitMs, closed.signal);
+  const again = <T>(call: () => Promise<T>): Promise<T> =>
+    retryWhileDisconnected(call, waitMs, closed.signal);
 
   function call<M extends keyof LedgerCalls, T>(method: M, params: LedgerCalls[M]): Promise<T> {
     return again(() => ipc.call<T>(method, params));
@@ -158,11 +159,15 @@ export const LEDGER_WAIT_MS = 10_000; // A ledger that was killed is back within
 export const RETRY_MIN_MS = 20;
 export const RETRY_MAX_MS = 100; // So late the processes go on after the ledger has started.
 
-export async function repeated<T>(ask: () => Promise<T>, waitMs: number, closed: AbortSignal): Promise<T> {
+export async function retryWhileDisconnected<T>(
+  call: () => Promise<T>,
+  waitMs: number,
+  closed: AbortSignal,
+): Promise<T> {
   const untilMs = performance.now() + waitMs;
   for (let pauseMs = RETRY_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS)) {
     try {
-      return await ask();
+      return await call();
     } catch (error) {
       if (!isDisconnected(error) || closed.aborted || performance.now() >= untilMs) throw error;
     }
@@ -184,7 +189,8 @@ export function leaderClient(socketPath: string): Pick<ClusterPort, 'leads'> & {
   const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
   const closed = new AbortController();
   return {
-    leads: (job) => repeated(() => ipc.call('cluster.leads', { job }), LEDGER_WAIT_MS, closed.signal),
+    leads: (job) =>
+      retryWhileDisconnected(() => ipc.call('cluster.leads', { job }), LEDGER_WAIT_MS, closed.signal),
     close() {
       closed.abort();
       ipc.close();

@@ -82,7 +82,7 @@ export async function tryAppend(
   attempt: number,
 ): Promise<boolean> {
   try {
-    await appendSurely(ledger, drafts, expect);
+    await appendWithRetry(ledger, drafts, expect);
     return true;
   } catch (error) {
     if (errorCode(error) === 'version-conflict' && attempt < RETRIES_MAX) return false;
@@ -91,7 +91,7 @@ export async function tryAppend(
 }
 
 /** An unclear answer is resolved by asking again with the same ids, never by new ones. */
-export async function appendSurely(
+export async function appendWithRetry(
   ledger: Pick<LedgerPort, 'append'>,
   drafts: readonly Draft[],
   expect: Expect,
@@ -125,10 +125,10 @@ export function wasRecorded(stored: readonly StoredEvent[], meta: CommandMeta): 
 
 /** RFC 9562 §5.8: a UUID version 8 of the request and the event's number in it. */
 export function eventId(requestId: string, index: number): string {
-  const octets = createHash('sha256').update(`${index}|${requestId}`).digest().subarray(0, 16);
-  octets[6] = (octets[6]! & 0x0f) | 0x80;
-  octets[8] = (octets[8]! & 0x3f) | 0x80;
-  const hex = octets.toString('hex');
+  const bytes = createHash('sha256').update(`${index}|${requestId}`).digest().subarray(0, 16);
+  bytes[6] = (bytes[6]! & 0x0f) | 0x80;
+  bytes[8] = (bytes[8]! & 0x3f) | 0x80;
+  const hex = bytes.toString('hex');
   const parts = [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)];
   return parts.join('-');
 }
@@ -141,14 +141,14 @@ export function errorCode(error: unknown): string | null {
 // Errors that say that the log takes no changes now: what wants to be recorded waits, or is refused with a sentence.
 
 /** Surely not recorded, for a reason that will pass (consensus/event-log.ts). */
-export const NO_CHANGES: readonly string[] = ['no-quorum', 'quota-full', 'fenced', 'log-damaged'];
+export const READ_ONLY_CODES: readonly string[] = ['no-quorum', 'quota-full', 'fenced', 'log-damaged'];
 
 /** Perhaps recorded: to be asked again with the same ids. */
-const UNCLEAR: readonly string[] = ['unresolved', 'disconnected'];
+const UNRESOLVED_CODES: readonly string[] = ['unresolved', 'disconnected'];
 
 /** Nothing was recorded, and nothing will be for a while. */
-export const takesNoChanges = (error: unknown): boolean => NO_CHANGES.includes(errorCode(error) ?? '');
+export const isLogReadOnly = (error: unknown): boolean => READ_ONLY_CODES.includes(errorCode(error) ?? '');
 
 /** The same, or no answer at all. */
-export const isLogAway = (error: unknown): boolean =>
-  takesNoChanges(error) || UNCLEAR.includes(errorCode(error) ?? '');
+export const isLogUnavailable = (error: unknown): boolean =>
+  isLogReadOnly(error) || UNRESOLVED_CODES.includes(errorCode(error) ?? '');

@@ -65,13 +65,12 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
     write(piece);
   }
 
-  function write({ start, octets }: Piece): void {
+  function write({ start, octets: bytes }: Piece): void {
     try {
       file ??= made();
-      for (let at = 0; at < octets.length; )
-        at += writeSync(file, octets, at, octets.length - at, start + at);
+      for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, start + at);
     } catch {
-      unwritten.push({ start, octets: Buffer.from(octets) });
+      unwritten.push({ start, octets: Buffer.from(bytes) });
     }
   }
 
@@ -83,18 +82,18 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
 
   return {
     put(text) {
-      const octets = Buffer.from(text, 'base64url');
-      if (octets.length >= TEXT_BYTES_MAX) throw new RangeError(`a text of ${octets.length} octets`);
-      if (used + octets.length > PIECE_BYTES) keepLast();
+      const bytes = Buffer.from(text, 'base64url');
+      if (bytes.length >= TEXT_BYTES_MAX) throw new RangeError(`a text of ${bytes.length} octets`);
+      if (used + bytes.length > PIECE_BYTES) keepLast();
       const start = last.start + used;
-      if (octets.length > PIECE_BYTES) {
-        keep({ start, octets });
-        last = { start: start + octets.length, octets: last.octets };
+      if (bytes.length > PIECE_BYTES) {
+        keep({ start, octets: bytes });
+        last = { start: start + bytes.length, octets: last.octets };
       } else {
-        last.octets.set(octets, used);
-        used += octets.length;
+        last.octets.set(bytes, used);
+        used += bytes.length;
       }
-      return start * TEXT_BYTES_MAX + octets.length;
+      return start * TEXT_BYTES_MAX + bytes.length;
     },
     get(place) {
       const length = place % TEXT_BYTES_MAX;
@@ -104,10 +103,10 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
           ? last
           : unwritten.find((piece) => start >= piece.start && start < piece.start + piece.octets.length);
       if (held) return held.octets.toString('base64url', start - held.start, start - held.start + length);
-      const octets = Buffer.allocUnsafe(length);
-      if (readSync((start < from ? before : file) ?? -1, octets, 0, length, start) !== length)
+      const bytes = Buffer.allocUnsafe(length);
+      if (readSync((start < from ? before : file) ?? -1, bytes, 0, length, start) !== length)
         throw new Error('a text of a read model is cut off');
-      return octets.toString('base64url');
+      return bytes.toString('base64url');
     },
     save(): SavedTexts {
       if (!keeps) throw new Error('these texts end with the process');
@@ -120,7 +119,7 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
     },
     restore(saved) {
       const { bytes, sha256 } = (saved as SavedTexts | null) ?? NOTHING;
-      for (const one of new Set([before, file])) if (one !== null) closeSync(one);
+      for (const item of new Set([before, file])) if (item !== null) closeSync(item);
       [before, file, from] = [null, null, bytes];
       [unwritten, used, last] = [[], 0, { start: bytes, octets: last.octets }];
       hash = createHash('sha256');
@@ -137,11 +136,11 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
 
 function hashOf(file: number, bytes: number): Hash {
   const hash = createHash('sha256');
-  const octets = Buffer.allocUnsafe(Math.min(bytes, READ_BYTES));
+  const data = Buffer.allocUnsafe(Math.min(bytes, READ_BYTES));
   for (let at = 0; at < bytes; ) {
-    const read = readSync(file, octets, 0, Math.min(octets.length, bytes - at), at);
+    const read = readSync(file, data, 0, Math.min(data.length, bytes - at), at);
     if (read === 0) break;
-    hash.update(octets.subarray(0, read));
+    hash.update(data.subarray(0, read));
     at += read;
   }
   return hash;

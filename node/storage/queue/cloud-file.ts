@@ -6,10 +6,10 @@ import { createHash } from 'node:crypto';
 
 export interface CloudFile {
   readonly v: 1;
-  readonly servers: readonly CloudWay[];
+  readonly servers: readonly CloudRoute[];
 }
 
-export interface CloudWay {
+export interface CloudRoute {
   readonly name: string;
   /** Mail domains whose mailboxes are there. */
   readonly domains: readonly string[];
@@ -28,8 +28,8 @@ export interface CloudWay {
 }
 
 /** Names a way: another place, or another certificate shown there, is another one. */
-export const wayDigest = (
-  { host, relayHost, port }: Pick<CloudWay, 'host' | 'relayHost' | 'port'>,
+export const routeDigest = (
+  { host, relayHost, port }: Pick<CloudRoute, 'host' | 'relayHost' | 'port'>,
   certificate: string | undefined,
 ): string =>
   createHash('sha256')

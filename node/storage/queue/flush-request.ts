@@ -11,16 +11,16 @@ import { z } from 'zod';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
 const DOMAIN_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
-const ANSWER_MS_MAX = 3000; // The client waits for it. With 100,000 waiting mails it takes a tenth of a second.
+const RESPONSE_TIMEOUT_MS = 3000; // The client waits for it. With 100,000 waiting mails it takes a tenth of a second.
 const POLL_MS = 25;
 
-export const QUESTION_SUFFIX = '.asked';
-const ANSWER_SUFFIX = '.answer';
+export const FLUSH_REQUEST_SUFFIX = '.asked';
+const FLUSH_RESPONSE_SUFFIX = '.answer';
 
 /** `.example.org` stands for the domain and all below it. */
-export const questionSchema = z.strictObject({ domain: z.string().min(1).max(DOMAIN_CHARS_MAX) });
+export const flushRequestSchema = z.strictObject({ domain: z.string().min(1).max(DOMAIN_CHARS_MAX) });
 
-const answerSchema = z.strictObject({ waiting: z.number().int().nonnegative() });
+const flushResponseSchema = z.strictObject({ waiting: z.number().int().nonnegative() });
 
 function put(path: string, value: object): void {
   writeFileSync(`${path}.tmp`, JSON.stringify(value), { mode: FILE_MODE });
@@ -28,15 +28,19 @@ function put(path: string, value: object): void {
 }
 
 /** How many mails are tried now; null: the sender has not said it in time, and does it when it runs. Rejects when the disk does. */
-export async function askQueue(folder: string, domain: string): Promise<number | null> {
+export async function requestFlush(folder: string, domain: string): Promise<number | null> {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  const name = `${randomBytes(8).toString('hex')}${QUESTION_SUFFIX}`;
-  const answer = join(folder, `${name}${ANSWER_SUFFIX}`);
-  put(join(folder, name), questionSchema.parse({ domain }));
-  for (const untilMs = performance.now() + ANSWER_MS_MAX; performance.now() < untilMs; await wait(POLL_MS)) {
+  const name = `${randomBytes(8).toString('hex')}${FLUSH_REQUEST_SUFFIX}`;
+  const response = join(folder, `${name}${FLUSH_RESPONSE_SUFFIX}`);
+  put(join(folder, name), flushRequestSchema.parse({ domain }));
+  for (
+    const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
+    performance.now() < untilMs;
+    await wait(POLL_MS)
+  ) {
     try {
-      const { waiting } = answerSchema.parse(JSON.parse(readFileSync(answer, 'utf8')));
-      rmSync(answer, { force: true });
+      const { waiting } = flushResponseSchema.parse(JSON.parse(readFileSync(response, 'utf8')));
+      rmSync(response, { force: true });
       return waiting;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -45,6 +49,6 @@ export async function askQueue(folder: string, domain: string): Promise<number |
   return null;
 }
 
-export function writeQueueAnswer(folder: string, question: string, waiting: number): void {
-  put(join(folder, `${question}${ANSWER_SUFFIX}`), { waiting });
+export function writeFlushResponse(folder: string, request: string, waiting: number): void {
+  put(join(folder, `${request}${FLUSH_RESPONSE_SUFFIX}`), { waiting });
 }

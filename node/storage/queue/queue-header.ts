@@ -40,7 +40,7 @@ export interface QueueHeader {
   /** Of reports to the sender; absent = not known. */
   readonly language?: Language;
   /** The same, in the words of the sender's mail domain; absent = built in. */
-  readonly reports?: ReportWords;
+  readonly reports?: ReportTexts;
   /** The mail domain that reports to the sender come from; absent: the gateway's own name. */
   readonly reportsFrom?: string;
   /** A mail server in a cloud has to do with it. */
@@ -75,13 +75,13 @@ export interface QueuedForCloud {
   /** A test: it goes to this server, also while no other mail is given back there. */
   readonly test?: {
     readonly server: string;
-    /** What it is a test of (`wayDigest`): another way would show nothing. */
+    /** What it is a test of (`routeDigest`): another way would show nothing. */
     readonly way: string;
   };
 }
 
 /** By language, what `send` may have to write. */
-export type ReportWords = Partial<
+export type ReportTexts = Partial<
   Record<Language, Partial<Record<'failed' | 'delayed' | 'relayed', NoticeText>>>
 >;
 

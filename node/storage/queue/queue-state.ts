@@ -45,7 +45,7 @@ export interface QueuedState {
   /** Then a held report to a stranger is removed; absent = an operator decides. */
   readonly heldUntilMs?: number;
   /** The delay notice was queued. */
-  readonly delayTold: boolean;
+  readonly delayTold: boolean; // legacy name
   /** The destination that could not be reached; all its mails are tried as soon as it can be. */
   readonly unreachable: string | null;
   readonly recipients: readonly RecipientState[];

@@ -13,7 +13,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeSync } fr
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
-import { randomOctets } from '#node/storage/spool/random-pool.ts';
+import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { SpareFiles } from '#node/storage/spool/spare-files.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
@@ -57,7 +57,7 @@ export function queueWriter(layout: Layout): QueueWriter {
   if (publicKey.length !== PUBLIC_KEY_BYTES) throw new Error(`${layout.queuePublicKey} is not a public key`);
   mkdirSync(layout.queueIncoming, { recursive: true, mode: FOLDER_MODE });
   const spares = new SpareFiles(layout.queueSpare);
-  const own = randomOctets(4).toString('hex');
+  const own = pooledRandomBytes(4).toString('hex');
   let drafts = 0;
   let ready: Promise<FolderSync> | null = null;
 

@@ -63,12 +63,12 @@ export function readWebmailState(layout: Pick<Layout, 'webmailState'>): WebmailS
 
 export interface WebmailFile {
   readonly v: 1;
-  readonly servers: readonly WebmailWay[];
+  readonly servers: readonly WebmailRoute[];
   /** What each server is told (node/partners/webmail/protocol/shared-settings.ts). */
   readonly settings: object;
 }
 
-export interface WebmailWay {
+export interface WebmailRoute {
   readonly name: string;
   readonly host: string;
   readonly port: number;

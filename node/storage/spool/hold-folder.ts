@@ -49,7 +49,7 @@ export interface HeldMail {
 }
 
 /** What an operator wants besides a release. */
-export interface ReleaseWish {
+export interface ReleaseRequest {
   /** Not to be asked again for this mail. */
   readonly pastRule: string | null;
   /** It goes back to its sender instead; absent: it does not. */
@@ -128,23 +128,23 @@ export function heldMail(layout: HoldFolder, holdId: string): Hold | null {
     : null;
 }
 
-const allAsked = whileUnchanged((spoolHold): readonly string[] =>
+const allRequested = whileUnchanged((spoolHold): readonly string[] =>
   namesIn({ spoolHold })
     .filter((name) => name.endsWith(RELEASE_SUFFIX))
     .map((name) => name.slice(0, -RELEASE_SUFFIX.length)),
 );
 
 /** Those whose release was asked for. */
-export const askedReleases = (layout: HoldFolder): readonly string[] => allAsked(layout.spoolHold);
+export const requestedReleases = (layout: HoldFolder): readonly string[] => allRequested(layout.spoolHold);
 
 /** Durable when it returns; false when it is not held. An id from outside never becomes a path by itself. */
-export function askRelease(layout: HoldFolder, holdId: string, wish: ReleaseWish): boolean {
+export function requestRelease(layout: HoldFolder, holdId: string, request: ReleaseRequest): boolean {
   if (!isHeld(layout, holdId)) return false;
-  writeDurable(releaseFileOf(layout, holdId), JSON.stringify(wish));
+  writeDurable(releaseFileOf(layout, holdId), JSON.stringify(request));
   return true;
 }
 
-/** True from `askRelease` until the pipeline has processed the message again, or `protect` has given the request up. */
+/** True from `requestRelease` until the pipeline has processed the message again, or `protect` has given the request up. */
 export function isBeingReleased(layout: HoldFolder, holdId: string): boolean {
   const spooled = join(layout.spoolReady, `${spoolIdOfHold(holdId)}${SPOOL_FILE_SUFFIX}`);
   if (existsSync(releaseFileOf(layout, holdId))) return true;
@@ -152,9 +152,9 @@ export function isBeingReleased(layout: HoldFolder, holdId: string): boolean {
   return (isHeld(layout, holdId) && !existsSync(sidecarOf(layout, holdId))) || existsSync(spooled);
 }
 
-export function releaseWish(layout: HoldFolder, holdId: string): ReleaseWish {
+export function readReleaseRequest(layout: HoldFolder, holdId: string): ReleaseRequest {
   const text = readFileSync(releaseFileOf(layout, holdId), 'utf8');
-  return text === '' ? { pastRule: null } : (JSON.parse(text) as ReleaseWish); // Versions before wrote an empty file.
+  return text === '' ? { pastRule: null } : (JSON.parse(text) as ReleaseRequest); // Versions before wrote an empty file.
 }
 
 export function cancelRelease(layout: HoldFolder, holdId: string): void {
@@ -176,10 +176,10 @@ export function dropHeld(layout: HoldFolder, holdId: string): boolean {
 
 /** `protect` only. `busy`: another part of the mail is on its way; to be tried again. Durable when it returns. */
 export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'busy' | 'gone' {
-  const asked = releaseFileOf(layout, holdId);
+  const requestFile = releaseFileOf(layout, holdId);
   const spoolId = spoolIdOfHold(holdId);
   if (spoolId === null || !isHeld(layout, holdId)) {
-    rmSync(asked, { force: true });
+    rmSync(requestFile, { force: true });
     return 'gone';
   }
   const target = join(layout.spoolReady, `${spoolId}${SPOOL_FILE_SUFFIX}`);
@@ -187,7 +187,7 @@ export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'b
   // The sidecar first: the mail may be held again at once, with a new one. A crash here leaves a mail without, which is
   // released at the next start.
   rmSync(sidecarOf(layout, holdId), { force: true });
-  rmSync(asked, { force: true });
+  rmSync(requestFile, { force: true });
   renameSync(sealedOf(layout, holdId), target);
   syncFolder(layout.spoolReady);
   syncFolder(layout.spoolHold);

@@ -12,7 +12,7 @@ let collect: ((options: { type: 'minor' }) => void) | null = null;
 let leftBytes = 0;
 
 /** After each whole chunk that was made in this thread. */
-export function leftBehind(bytes: number): void {
+export function noteGarbage(bytes: number): void {
   leftBytes += bytes;
   if (leftBytes < COLLECT_EVERY_BYTES) return;
   leftBytes = 0;

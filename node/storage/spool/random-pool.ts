@@ -5,20 +5,20 @@
  */
 import { randomFillSync } from 'node:crypto';
 
-const ASKED_BYTES = 4096;
+const POOL_BYTES = 4096;
 
-const asked = Buffer.alloc(ASKED_BYTES);
-let given = ASKED_BYTES;
+const pool = Buffer.alloc(POOL_BYTES);
+let used = POOL_BYTES;
 
 /** `count`: at most some hundred. */
-export function randomOctets(count: number): Buffer {
-  if (given + count > ASKED_BYTES) {
-    randomFillSync(asked);
-    given = 0;
+export function pooledRandomBytes(count: number): Buffer {
+  if (used + count > POOL_BYTES) {
+    randomFillSync(pool);
+    used = 0;
   }
-  const octets = Buffer.alloc(count); // Of its own: a secret must not lie in the pieces that other Buffers are made of.
-  asked.copy(octets, 0, given, given + count);
-  asked.fill(0, given, given + count);
-  given += count;
-  return octets;
+  const bytes = Buffer.alloc(count); // Of its own: a secret must not lie in the pieces that other Buffers are made of.
+  pool.copy(bytes, 0, used, used + count);
+  pool.fill(0, used, used + count);
+  used += count;
+  return bytes;
 }

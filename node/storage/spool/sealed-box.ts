@@ -17,7 +17,7 @@ import {
   generateKeyPairSync,
   type KeyObject,
 } from 'node:crypto';
-import { randomOctets } from './random-pool.ts';
+import { pooledRandomBytes } from './random-pool.ts';
 import { shortHkdf } from './short-hkdf.ts';
 
 const INFO = 'sealgate sealed box 1';
@@ -95,7 +95,7 @@ function keyAndNonce(shared: Uint8Array, front: Uint8Array, recipient: Uint8Arra
 export function sealToPublicKey(recipientPublicKey: Uint8Array, secret: Uint8Array): Buffer {
   const agreed = agreeWith(recipientPublicKey);
   agreed.boxes += 1;
-  const front = Buffer.concat([agreed.ephemeral, randomOctets(SALT_BYTES)]);
+  const front = Buffer.concat([agreed.ephemeral, pooledRandomBytes(SALT_BYTES)]);
   const [key, nonce] = keyAndNonce(agreed.shared, front, recipientPublicKey);
   const cipher = createCipheriv('aes-256-gcm', key, nonce);
   return Buffer.concat([front, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);

@@ -11,8 +11,8 @@
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { leftBehind } from './minor-gc.ts';
-import { randomOctets } from './random-pool.ts';
+import { noteGarbage } from './minor-gc.ts';
+import { pooledRandomBytes } from './random-pool.ts';
 import { BOX_OVERHEAD_BYTES, sealToPublicKey } from './sealed-box.ts';
 
 const MAGIC = Buffer.from('SGF1');
@@ -46,7 +46,7 @@ function nonceOf(index: number, last: boolean): Buffer {
  * `push`, `end`, and at last `front(header)`, whose octets stand before all others.
  */
 export class Sealer {
-  readonly #key = randomOctets(KEY_BYTES);
+  readonly #key = pooledRandomBytes(KEY_BYTES);
   readonly #recipient: Uint8Array;
   #index = 0;
   #pending: Uint8Array[] = [];
@@ -123,7 +123,7 @@ export class Sealer {
     while (all.length - at > CHUNK_BYTES) {
       out.push(...this.#chunk(all.subarray(at, at + CHUNK_BYTES), false));
       at += CHUNK_BYTES;
-      leftBehind(CHUNK_BYTES);
+      noteGarbage(CHUNK_BYTES);
     }
     this.#pending = [all.subarray(at)];
     this.#pendingBytes = all.length - at;
@@ -265,7 +265,7 @@ class ChunkReader {
     } catch {
       throw new SealedFileError(`chunk ${index} does not authenticate`);
     }
-    if (plain.length === CHUNK_BYTES) leftBehind(CHUNK_BYTES);
+    if (plain.length === CHUNK_BYTES) noteGarbage(CHUNK_BYTES);
     this.#cachedIndex = index;
     this.#cached = plain;
     return plain;

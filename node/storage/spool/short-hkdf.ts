@@ -15,7 +15,7 @@ const [INNER, OUTER] = [0x36, 0x5c]; // RFC 2104 §2
 const room = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);
 
 /** One character for each octet, here and below: as a Buffer the result would cost three times as much. */
-const sha256 = (octets: Uint8Array): string => hash('sha256', octets, 'binary');
+const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes, 'binary');
 
 function hashBehind(key: string, pad: number, text: string): string {
   if (text.length > TEXT_BYTES_MAX) throw new RangeError(`${text.length} octets for a short HKDF`);
@@ -27,7 +27,7 @@ function hashBehind(key: string, pad: number, text: string): string {
 /** `key`: a block at most. */
 const hmac = (key: string, text: string): string => hashBehind(key, OUTER, hashBehind(key, INNER, text));
 
-const textOf = (octets: Uint8Array): string => Reflect.apply(String.fromCharCode, null, octets);
+const textOf = (bytes: Uint8Array): string => Reflect.apply(String.fromCharCode, null, bytes);
 
 /** `secret`: 128 octets at most; `info`: ASCII, 95 characters at most. */
 export function shortHkdf(secret: Uint8Array, salt: Uint8Array, info: string, sizeBytes: number): Buffer {

@@ -6,7 +6,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { randomOctets } from './random-pool.ts';
+import { pooledRandomBytes } from './random-pool.ts';
 
 const CROCKFORD = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const TIME_CHARS = 10;
@@ -23,7 +23,7 @@ export function newSpoolId(node: string, epoch: number, nowMs: number): string {
     rest = Math.floor(rest / 32);
   }
   let random = '';
-  for (const byte of randomOctets(RANDOM_CHARS)) random += CROCKFORD[byte & 31];
+  for (const byte of pooledRandomBytes(RANDOM_CHARS)) random += CROCKFORD[byte & 31];
   return `${node}.${epoch}.${time}${random}`;
 }
 
@@ -63,5 +63,5 @@ export function spooledAtMs(spoolId: string): number | null {
 export function derivedId(ulid: string, facts: string): string {
   const digest = createHash('sha256').update(facts).digest();
   const random = [...digest.subarray(0, ulid.length - TIME_CHARS)];
-  return ulid.slice(0, TIME_CHARS) + random.map((octet) => CROCKFORD[octet & 31]).join('');
+  return ulid.slice(0, TIME_CHARS) + random.map((byte) => CROCKFORD[byte & 31]).join('');
 }

@@ -26,12 +26,12 @@ export interface SpoolReader {
   stop(): void;
 }
 
-/** While `isHalted`, nothing is told; nor is a mail that `isUnderWay`. */
+/** While `isHalted`, nothing is told; nor is a mail that `isInProgress`. */
 export function spoolReader(
   layout: Layout,
   onMail: (mail: SpooledFile) => void,
   isHalted: () => boolean = () => false,
-  isUnderWay: (spoolId: string) => boolean = () => false,
+  isInProgress: (spoolId: string) => boolean = () => false,
 ): SpoolReader {
   const folder = layout.spoolReady;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
@@ -39,9 +39,9 @@ export function spoolReader(
   let timer: NodeJS.Timeout | null = null;
 
   /** A listing or an event may be older than the end of its mail: what is gone is not told. */
-  function tell(name: string, again: boolean): void {
+  function emit(name: string, again: boolean): void {
     const spoolId = spoolIdOfFile(name);
-    if (spoolId === null || stopped || isUnderWay(spoolId)) return;
+    if (spoolId === null || stopped || isInProgress(spoolId)) return;
     const path = `${folder}/${name}`;
     const sizeBytes = sizeOf(path);
     if (sizeBytes !== null) onMail({ spoolId, path, sizeBytes, again });
@@ -51,19 +51,19 @@ export function spoolReader(
     const names: string[] = [];
     for await (const entry of await opendir(folder)) names.push(entry.name);
     const waits = isHalted();
-    if (!waits) for (const name of names.sort()) tell(name, first); // Oldest first: the ids begin with the time.
+    if (!waits) for (const name of names.sort()) emit(name, first); // Oldest first: the ids begin with the time.
     if (!stopped) timer = setTimeout(() => void scan(first && waits), SCAN_MS);
   }
 
-  const bell = watch(folder, (_event, name) => {
-    if (name !== null && !isHalted()) tell(name, false);
+  const watcher = watch(folder, (_event, name) => {
+    if (name !== null && !isHalted()) emit(name, false);
   });
 
   void scan(true);
   return {
     stop() {
       stopped = true;
-      bell.close();
+      watcher.close();
       if (timer) clearTimeout(timer);
     },
   };

@@ -10,7 +10,7 @@ import { encodeEvent } from '#domain/kernel/decider.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { certificateFor } from '#node/pki/keyring/encryption-keys.ts';
 import { validateClient } from '#node/pki/revocation/client.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -81,7 +81,7 @@ async function lookups(gateway: Gateway): Promise<number[]> {
   const validate = validateClient(gateway.layout);
   const models = new ReadModels();
   const feed = await feedModels(ledger, models);
-  const judge = certificateJudge(models, validate, Date.now);
+  const judge = certificateValidator(models, validate, Date.now);
   const took: number[] = [];
   for (let i = 0; i < LOOKUPS; i++) {
     const address = addressOfPartner((i * 7919) % PARTNERS);

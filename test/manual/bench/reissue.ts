@@ -27,7 +27,9 @@ export async function bench(): Promise<BenchRow[]> {
           const part = Array.from({ length: AT_ONCE }, (_, i) => `${name.replace(' ', '')}-${from + i}`);
           const anew = { before: atMs, keepKeys };
           await Promise.all(
-            part.map((who) => ca.enrol({ address: `${who}@example.org`, name: '', anew }, meta({ atMs }))),
+            part.map((who) =>
+              ca.enrol({ address: `${who}@example.org`, name: '', reissue: anew }, meta({ atMs })),
+            ),
           );
         }
         return (people * 1000) / (performance.now() - started);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { RevokedSerial } from '#domain/pki/certificates/authority.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { crlVerdict, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import { DAY, pem, person, root } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { type BenchRow, figureOf, inTurns, rowOf } from './bench-row.ts';
@@ -42,7 +42,7 @@ export async function bench(): Promise<BenchRow[]> {
     };
     const read = async (): Promise<number> =>
       timed(() => {
-        if (!signedList(readCrl(der), ca.certificate)) throw new Error('the list is not signed');
+        if (!verifiedCrl(readCrl(der), ca.certificate)) throw new Error('the list is not signed');
       });
     const openssl = async (): Promise<number> =>
       timed(() =>
@@ -52,13 +52,13 @@ export async function bench(): Promise<BenchRow[]> {
       );
     const rounds = await inTurns(ROUNDS, [read, openssl] as const);
     const megabytes = Math.round(der.length / 1_000_000);
-    const known = [signedList(readCrl(der), ca.certificate)!];
+    const known = [verifiedCrl(readCrl(der), ca.certificate)!];
     const asked = Array.from({ length: QUESTIONS }, (_, n): X509Certificate => {
       const serialOctets = n % 2 === 0 ? serials[n * 7]! : randomBytes(16);
       return Object.create(leaf.certificate, { serialOctets: { value: serialOctets } });
     });
     const p99 = Array.from({ length: ROUNDS }, () => {
-      const times = asked.map((one) => timed(() => listVerdict(known, one, nowMs))).sort((a, b) => a - b);
+      const times = asked.map((one) => timed(() => crlVerdict(known, one, nowMs))).sort((a, b) => a - b);
       return 1000 * (times[Math.floor(QUESTIONS * 0.99)] as number);
     });
     return [

@@ -16,7 +16,7 @@ import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
 import { recordOf } from '../../support/node/partners/webmail/store-folder.ts';
@@ -56,7 +56,7 @@ export async function bench(): Promise<BenchRow[]> {
   }
 }
 
-async function paired(server: ChildProcess): Promise<WebmailWay> {
+async function paired(server: ChildProcess): Promise<WebmailRoute> {
   let output = '';
   server.stdout?.on('data', (piece: Buffer) => {
     output += piece.toString();
@@ -77,7 +77,7 @@ async function paired(server: ChildProcess): Promise<WebmailWay> {
 }
 
 /** Gives the mails a second. */
-async function deliver(way: WebmailWay, mails: number, name: string): Promise<number> {
+async function deliver(way: WebmailRoute, mails: number, name: string): Promise<number> {
   const sealed = randomBytes(MAIL_BYTES);
   let next = 0;
   const began = performance.now();

@@ -1,9 +1,9 @@
 /** A history as projections see it: domain events that went through the storage format, with positions and versions. */
 import { type ApprovalEvent, approvalDecider } from '#domain/admin/approvals/approval.ts';
 import {
-  CONSENT_POLICY_STREAM,
+  APPROVAL_POLICY_STREAM,
+  approvalPolicyDecider,
   type ConsentDemanded,
-  consentPolicyDecider,
 } from '#domain/admin/approvals/approval-policy.ts';
 import { type OperatorEvent, operatorDecider } from '#domain/admin/operators/operator.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -177,7 +177,7 @@ function encoded(happening: Happening): { stream: string } & ReturnType<typeof e
   if ('approval' in happening)
     return { stream: `approval/${happening.approval}`, ...encodeEvent(approvalDecider, happening.event) };
   if ('consent' in happening)
-    return { stream: CONSENT_POLICY_STREAM, ...encodeEvent(consentPolicyDecider, happening.event) };
+    return { stream: APPROVAL_POLICY_STREAM, ...encodeEvent(approvalPolicyDecider, happening.event) };
   if ('cluster' in happening)
     return { stream: CLUSTER_STREAM, ...encodeEvent(clusterDecider, happening.event) };
   if ('pdfPair' in happening)

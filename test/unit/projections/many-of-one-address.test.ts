@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
-import { type EndingParts, endingsOf } from '#node/pki/ca/expiries.ts';
+import { type ExpiryDeps, listExpiries } from '#node/pki/ca/expiries.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { CertificateTable } from '#projections/certificate-table.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
@@ -56,7 +56,7 @@ describe('many certificates of one address', () => {
       settings: { receive: {} },
       layout: layoutOf('/nowhere'),
     };
-    const rows = inFewLooks(t, () => endingsOf(parts as EndingParts, NOW_MS, 9000));
+    const rows = inFewLooks(t, () => listExpiries(parts as ExpiryDeps, NOW_MS, 9000));
     assert.deepEqual(
       rows.map(({ id }) => id),
       [`smime/c${MANY - 1}`],

@@ -6,7 +6,7 @@
  */
 import type { AnyRouter } from '@trpc/server';
 import type { z } from 'zod';
-import { CHOSEN_ACTS, type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
+import { APPROVABLE_ACTIONS, type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { AREA_ROLES, type Area, type ProcedureMeta } from './procedure-meta.ts';
 
@@ -108,7 +108,7 @@ export class AccessRules {
   /** The actions that a caller of these procedures may approve: those they may perform themselves. */
   approvableWith(allowed: ReadonlySet<string>): ChosenAct[] {
     if (!allowed.has('approvals.decide')) return [];
-    return CHOSEN_ACTS.filter((action) =>
+    return APPROVABLE_ACTIONS.filter((action) =>
       this.procedures.some(({ name, approval }) => approval === action && allowed.has(name)),
     );
   }

@@ -31,7 +31,7 @@ import {
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterMember, ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
-import { answered, unavailable } from '#node/storage/ledger/log/quorum-answer.ts';
+import { unavailable, withQuorumErrors } from '#node/storage/ledger/log/quorum-answer.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { OwnLease } from './own-lease.ts';
 
@@ -119,7 +119,7 @@ class RunningMember implements MemberCluster {
     const { quorum, node } = this.#options;
     const key = SPOOL + of;
     for (let attempt = 0; attempt < CLAIM_TRIES_MAX; attempt++) {
-      const [found] = (await answered(quorum.range({ key }))).values;
+      const [found] = (await withQuorumErrors(quorum.range({ key }))).values;
       const stands = spoolOf(found) ?? { epoch: 1, owner: of };
       if (stands.epoch !== epoch) return { claimed: false, ...stands };
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
@@ -129,7 +129,7 @@ class RunningMember implements MemberCluster {
       ];
       const success = [{ type: 'put' as const, key, value: octetsOf(claim) }];
       const failure = [{ type: 'range' as const, key: ALIVE + of }];
-      const done = await answered(quorum.txn({ compare, success, failure }));
+      const done = await withQuorumErrors(quorum.txn({ compare, success, failure }));
       if (done.succeeded) {
         void this.#look();
         return { claimed: true, ...claim };
@@ -144,7 +144,7 @@ class RunningMember implements MemberCluster {
     const { quorum, node } = this.#options;
     const key = SPOOL + node;
     for (let attempt = 0; attempt < CLAIM_TRIES_MAX; attempt++) {
-      const [found] = (await answered(quorum.range({ key }))).values;
+      const [found] = (await withQuorumErrors(quorum.range({ key }))).values;
       const stands = spoolOf(found) ?? { epoch: 1, owner: node };
       if (stands.epoch !== epoch) {
         await this.#look(); // What the caller has not seen yet.
@@ -153,7 +153,7 @@ class RunningMember implements MemberCluster {
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
       const compare = [{ key, modRevision: found?.modRevision ?? 0n }];
       const success = [{ type: 'put' as const, key, value: octetsOf(claim) }];
-      if ((await answered(quorum.txn({ compare, success }))).succeeded) {
+      if ((await withQuorumErrors(quorum.txn({ compare, success }))).succeeded) {
         await this.#look();
         return { renewed: true, ...claim };
       }
@@ -162,7 +162,7 @@ class RunningMember implements MemberCluster {
   }
 
   leads(job: string): Promise<boolean> {
-    return answered(this.#lease.leads(job));
+    return withQuorumErrors(this.#lease.leads(job));
   }
 
   changed(): void {

@@ -77,7 +77,7 @@ export async function caughtUp(
 
 /** Throws when the cluster has admitted this gateway with another key than it signs with. */
 export function refuseOtherKey(identity: LedgerIdentity, ring: ClusterKeyRing): void {
-  if (ring.believes(identity)) return;
+  if (ring.isTrusted(identity)) return;
   throw new Error(
     `the signing key of this gateway is not the one that the cluster knows of ${identity.node}: ` +
       'restore ledger/signing.key and ledger/identity.json from a backup of this gateway, or let it join anew',

@@ -46,16 +46,16 @@ const CBC = [OID.aes128Cbc, OID.aes192Cbc, OID.aes256Cbc];
 
 /** GCM when all announced it; AES-128-CBC when one announced that and no AES-256. */
 function contentAlgorithm(all: readonly Capabilities[]): ContentAlgorithm {
-  const everybody = (oid: string) => all.length > 0 && all.every((one) => announces(one, oid));
+  const everybody = (oid: string) => all.length > 0 && all.every((item) => announces(item, oid));
   if (everybody(OID.aes256Gcm)) return 'aes-256-gcm';
   if (everybody(OID.aes128Gcm)) return 'aes-128-gcm';
   // Who reads what everybody reads gets that: an added cipher is for those who ask for nothing else.
-  const isPlain = all.some((one) => one === null || CBC.some((oid) => announces(one, oid)));
+  const isPlain = all.some((item) => item === null || CBC.some((oid) => announces(item, oid)));
   const added = isPlain ? undefined : addedCiphers().find(({ oid }) => everybody(oid));
   if (added) return `added:${added.oid}`;
   const limited = all.some(
-    (one) =>
-      announces(one, OID.aes128Cbc) && !announces(one, OID.aes256Cbc) && !announces(one, OID.aes256Gcm),
+    (item) =>
+      announces(item, OID.aes128Cbc) && !announces(item, OID.aes256Cbc) && !announces(item, OID.aes256Gcm),
   );
   return limited ? 'aes-128-cbc' : 'aes-256-cbc';
 }
@@ -106,7 +106,7 @@ const POST_QUANTUM = [OID.mlKem768, OID.mlKem1024, OID.mlDsa65, OID.mlDsa87];
  * ML-DSA names an ML-KEM certificate for the answer.
  */
 export const readPostQuantum = (all: readonly Capabilities[]): boolean =>
-  all.length > 0 && all.every((one) => POST_QUANTUM.every((type) => announces(one, type)));
+  all.length > 0 && all.every((item) => POST_QUANTUM.every((type) => announces(item, type)));
 
 /** RFC 4055 §3.1 */
 const PSS_SALT_BYTES = 32;
@@ -126,7 +126,7 @@ export function chooseScheme(
   const key = certificate.publicKey;
   switch (key?.asymmetricKeyType) {
     case 'rsa':
-      if (all.length === 0 || !all.every((one) => announces(one, OID.rsaPss))) {
+      if (all.length === 0 || !all.every((item) => announces(item, OID.rsaPss))) {
         return { scheme: 'rsa-pkcs1', hash: 'sha256' };
       }
       return { scheme: 'rsa-pss', hash: 'sha256', saltBytes: PSS_SALT_BYTES };

@@ -88,9 +88,9 @@ function rc2Decipher(key: Uint8Array, bits: number, iv: Uint8Array): Decipher {
     },
     final: () => {
       const padding = held.at(-1) ?? 0;
-      const isRight = padding >= 1 && padding <= RC2_BLOCK_BYTES && held.length === RC2_BLOCK_BYTES;
+      const isValid = padding >= 1 && padding <= RC2_BLOCK_BYTES && held.length === RC2_BLOCK_BYTES;
       const end = held.length - padding;
-      if (!isRight || size % RC2_BLOCK_BYTES !== 0 || held.subarray(end).some((byte) => byte !== padding)) {
+      if (!isValid || size % RC2_BLOCK_BYTES !== 0 || held.subarray(end).some((byte) => byte !== padding)) {
         throw new Error('wrong padding');
       }
       return held.subarray(0, end);

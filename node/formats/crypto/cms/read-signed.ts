@@ -16,7 +16,7 @@ import { enterContentInfo, readType } from './cms-type.ts';
 import { digestOf } from './digest-algorithm.ts';
 import { type CertificateName, isNamed } from './issuer-and-serial.ts';
 import { readAlgorithms, readSignerInfo, type SignerInfo } from './signer-info.ts';
-import { judgeSigner, type SignerReport } from './verify-signer.ts';
+import { type SignerReport, verifySigner } from './verify-signer.ts';
 
 /** Certificates and CRLs of one message together; a large company's CRL has a few megabytes. */
 const KEPT_BYTES_MAX = 16 * 1024 * 1024;
@@ -78,7 +78,7 @@ export function readSigned(source: SignedSource): SignedReport {
   const { contentType, embedded, certificates, crls } = parsed;
   const facts = { complete, contentType, embedded, certificates, crls };
   if (!complete) return { ...facts, problem: 'malformed', signers: [] };
-  const signers = judge(source, parsed);
+  const signers = verifySigners(source, parsed);
   return { ...facts, problem: problemOf(source, parsed, signers), signers };
 }
 
@@ -164,7 +164,7 @@ function readSets(stream: BerStream, parsed: Parsed): void {
   stream.leave();
 }
 
-function judge(source: SignedSource, parsed: Parsed): SignerReport[] {
+function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
   const { signerInfos, digests } = parsed;
   if (source.detached !== undefined && signerInfos.length === 1) {
     hashDetached(source.detached, digests, (signerInfos[0] as SignerInfo).digestAlgorithm.oid);
@@ -177,8 +177,8 @@ function judge(source: SignedSource, parsed: Parsed): SignerReport[] {
     const digest = only ? (digests.get(signer.digestAlgorithm.oid)?.digest() ?? null) : null;
     const answers = signer.signed?.encryptionKey ?? null;
     const encryptionCertificate =
-      answers === null ? null : (sent.find((one) => isNamed(one, answers)) ?? null);
-    return judgeSigner({
+      answers === null ? null : (sent.find((item) => isNamed(item, answers)) ?? null);
+    return verifySigner({
       signer,
       certificate,
       encryptionCertificate,

@@ -36,7 +36,7 @@ export const PROFILE_CAPABILITIES: Readonly<Record<ReadyProfile, readonly Algori
 
 /** Null for a name that neither the gateway nor an extension has. */
 export function capabilitiesOfProfile(name: ProfileName): readonly AlgorithmIdentifier[] | null {
-  const ready = PROFILE_NAMES.find((one) => one === name);
+  const ready = PROFILE_NAMES.find((item) => item === name);
   return ready ? PROFILE_CAPABILITIES[ready] : addedProfile(name);
 }
 
@@ -44,7 +44,7 @@ export function capabilitiesOfProfile(name: ProfileName): readonly AlgorithmIden
 export function knownCapability(word: string): AlgorithmIdentifier | null {
   const all = [...CIPHERS.keys()].flatMap((oid) => list(algorithm(oid, 'absent')));
   const oaep = (['rsa-oaep-sha256', 'rsa-oaep-sha384', 'rsa-oaep-sha512'] as const).map(transportIdentifier);
-  return [...list(...oaep), ...all].find((one) => [one.oid, capabilityText(one)].includes(word)) ?? null;
+  return [...list(...oaep), ...all].find((item) => [item.oid, capabilityText(item)].includes(word)) ?? null;
 }
 
 /** `AES-256-GCM`, `RSA-OAEP with SHA-256`, `RC2`; the number where no name is known. */

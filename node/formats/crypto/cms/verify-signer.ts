@@ -36,15 +36,15 @@ function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorith
   if (oid in DSA) {
     const hash = DSA[oid] ?? digest.hash;
     if (hash === 'md5') return { text: 'DSA with MD5', strength: 'forbidden', isRight: never };
-    return named(`DSA with ${digestNamed(hash).text}`, hash, dsaIsRight(hash));
+    return named(`DSA with ${digestNamed(hash).text}`, hash, verifyDsa(hash));
   }
   const scheme = bareScheme(oid, digest) ?? readSignatureAlgorithm(algorithm).scheme;
   if (scheme === 'forbidden') return { text: 'RSA with MD5', strength: 'forbidden', isRight: never };
   if (scheme === null) return { text: oid, strength: 'unsupported', isRight: never };
   const text = schemeText(scheme);
-  const isRight = (key: KeyObject, tbs: Uint8Array, value: Uint8Array) =>
+  const isValid = (key: KeyObject, tbs: Uint8Array, value: Uint8Array) =>
     verifySignature({ scheme }, key, tbs, value);
-  return 'hash' in scheme ? named(text, scheme.hash, isRight) : { text, strength: 'fine', isRight };
+  return 'hash' in scheme ? named(text, scheme.hash, isValid) : { text, strength: 'fine', isRight: isValid };
 }
 
 /** Identifiers that name the key only; the hash is that of the digest. */
@@ -61,11 +61,11 @@ function schemeText(scheme: SignatureScheme): string {
   return `${name} with ${digestNamed(scheme.hash).text}`;
 }
 
-function named(text: string, hash: HashName, isRight: CmsSignature['isRight']): CmsSignature {
-  return { text, strength: digestNamed(hash).strength, isRight };
+function named(text: string, hash: HashName, isValid: CmsSignature['isRight']): CmsSignature {
+  return { text, strength: digestNamed(hash).strength, isRight: isValid };
 }
 
-function dsaIsRight(hash: HashName): CmsSignature['isRight'] {
+function verifyDsa(hash: HashName): CmsSignature['isRight'] {
   return (key, tbs, value) => {
     if (key.asymmetricKeyType !== 'dsa') return false;
     try {
@@ -100,7 +100,7 @@ export interface SignerReport {
   readonly timeStamps: readonly Uint8Array[];
 }
 
-export interface Judgement {
+export interface SignerCheck {
   readonly signer: SignerInfo;
   readonly certificate: X509Certificate | null;
   readonly encryptionCertificate: X509Certificate | null;
@@ -111,8 +111,8 @@ export interface Judgement {
   readonly only: boolean;
 }
 
-export function judgeSigner(judgement: Judgement): SignerReport {
-  const { signer, certificate, only } = judgement;
+export function verifySigner(verification: SignerCheck): SignerReport {
+  const { signer, certificate, only } = verification;
   const digest = digestStrength(signer.digestAlgorithm.oid);
   const known = digestOf(signer.digestAlgorithm.oid);
   const signature = known === null ? null : readCmsSignature(signer.signatureAlgorithm, known);
@@ -120,7 +120,7 @@ export function judgeSigner(judgement: Judgement): SignerReport {
   const named: NamedStrength[] = [digest];
   if (signature !== null) named.push(signature);
   if (key !== null) named.push(keyStrength(key));
-  const problem = only ? problemOf(judgement, named) : 'several-signers';
+  const problem = only ? problemOf(verification, named) : 'several-signers';
   return {
     problem,
     certificate,
@@ -130,14 +130,14 @@ export function judgeSigner(judgement: Judgement): SignerReport {
       .map(({ text }) => text),
     signingTimeMs: signer.signed?.signingTimeMs ?? null,
     capabilities: signer.signed?.capabilities ?? null,
-    encryptionCertificate: judgement.encryptionCertificate,
+    encryptionCertificate: verification.encryptionCertificate,
     signature: signer.signature,
     timeStamps: signer.timeStamps,
   };
 }
 
-function problemOf(judgement: Judgement, named: readonly NamedStrength[]): SignatureProblem | null {
-  const { signer, certificate, digest, contentType } = judgement;
+function problemOf(verification: SignerCheck, named: readonly NamedStrength[]): SignatureProblem | null {
+  const { signer, certificate, digest, contentType } = verification;
   const known = digestOf(signer.digestAlgorithm.oid);
   if (named.some(({ strength }) => strength === 'forbidden')) return 'forbidden-algorithm';
   if (named.some(({ strength }) => strength === 'unsupported') || known === null) return 'unsupported';

@@ -7,7 +7,7 @@
 import { enums } from 'openpgp';
 import { READING } from './algorithms.ts';
 import { keyIdOf } from './fingerprint.ts';
-import { judgedAt, parsedKey } from './key-cache.ts';
+import { parsedKey, validationTime } from './key-cache.ts';
 import { bodyOfPacket, joinParts, type KeyPart, keyParts } from './key-parts.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
@@ -21,7 +21,7 @@ import {
 } from './signature-packet.ts';
 import { issuersOf, SUBPACKET, subpacket } from './subpackets.ts';
 
-export type Word = 'public' | 'local' | 'withdrawn';
+export type Certification = 'public' | 'local' | 'withdrawn';
 
 /**
  * The key with our word on each of its valid user ids. Throws `signing-key-unusable` when the key of ours has ended or was
@@ -30,7 +30,7 @@ export type Word = 'public' | 'local' | 'withdrawn';
 export async function certifiedKey(
   publicKey: Uint8Array,
   certifier: OpenPgpSigner,
-  word: Word,
+  word: Certification,
   atMs: number,
 ): Promise<Uint8Array> {
   const key = await parsedKey(publicKey);
@@ -39,7 +39,7 @@ export async function certifiedKey(
   const valid = new Set<string>();
   for (const user of key.users) {
     const text = user.userID?.userID;
-    if (text !== undefined && (await user.verify(judgedAt(chosen.atMs), READING).catch(() => null)))
+    if (text !== undefined && (await user.verify(validationTime(chosen.atMs), READING).catch(() => null)))
       valid.add(text);
   }
   const parts = keyParts(publicKey);
@@ -52,16 +52,16 @@ export async function certifiedKey(
       certified.push(part);
       continue;
     }
-    const others = part.signatures.filter((one) => !isBy(one, ourId));
+    const others = part.signatures.filter((item) => !isBy(item, ourId));
     const wanted = valid.has(Buffer.from(part.body).toString('utf8'));
-    const ours = wanted ? [await wordOn(part, primary, chosen, word)] : [];
+    const ours = wanted ? [await certificationOf(part, primary, chosen, word)] : [];
     certified.push({ ...part, signatures: [...others, ...ours] });
   }
   return joinParts(certified);
 }
 
 /** Whether a user id carries a word of the key with this fingerprint. */
-export const hasWordOf = (publicKey: Uint8Array, fingerprint: string): boolean =>
+export const isCertifiedBy = (publicKey: Uint8Array, fingerprint: string): boolean =>
   keyParts(publicKey).some(
     ({ tag, signatures }) =>
       tag === TAG.userId && signatures.some((signature) => isBy(signature, keyIdOf(fingerprint))),
@@ -79,7 +79,12 @@ async function certifyingPart(signer: OpenPgpSigner, atMs: number): Promise<Chos
   return { signer, packet: key.keyPacket, hash: hashFor(key.keyPacket), atMs: signAtMs };
 }
 
-async function wordOn(part: KeyPart, primary: KeyPart, by: ChosenSigner, word: Word): Promise<Buffer> {
+async function certificationOf(
+  part: KeyPart,
+  primary: KeyPart,
+  by: ChosenSigner,
+  word: Certification,
+): Promise<Buffer> {
   const { version } = by.packet;
   const data = Buffer.concat([signedKeyOctets(version, primary.body), signedUserIdOctets(part.body)]);
   const kind = word === 'withdrawn' ? enums.signature.certRevocation : enums.signature.certGeneric;

@@ -9,7 +9,7 @@ import { enums, generateSessionKey, type Key, type Subkey } from 'openpgp';
 import { encryptAead } from './aead-data.ts';
 import { contentName, publicKeyName } from './algorithms.ts';
 import { writeArmour } from './armour.ts';
-import { judgedAt, oncePerMinute, parsedKey } from './key-cache.ts';
+import { oncePerMinute, parsedKey, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
 import { type SessionKey, sessionKeyPacket } from './session-key-packet.ts';
@@ -46,7 +46,7 @@ export async function encryptOpenPgp(request: EncryptionRequest): Promise<Encryp
   const { content, recipients, signer, atMs } = request;
   if (content.length > MESSAGE_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for OpenPGP');
   if (recipients.length === 0) throw new OpenPgpError('recipient-key-unusable', 'no recipient');
-  const date = judgedAt(atMs);
+  const date = validationTime(atMs);
   const chosen = await Promise.all(recipients.map(({ publicKey }) => encryptionPart(publicKey, date)));
   const suite = await suiteForAll(chosen, date);
   const sessionKey: SessionKey = { ...suite, data: randomBytes(KEY_BYTES[suite.cipher] as number) };

@@ -19,7 +19,7 @@ const KEPT_MAX = 1200; // More than the recipients of one mail, or each would pu
 export const CLOCK_SKEW_MS = 10 * 60_000;
 
 /** When a key is judged. Keys end CLOCK_SKEW_MS early by it. */
-export const judgedAt = (atMs: number): Date => new Date(atMs + CLOCK_SKEW_MS);
+export const validationTime = (atMs: number): Date => new Date(atMs + CLOCK_SKEW_MS);
 
 const kept = new LRUCache<string, Promise<Key>>({ max: KEPT_MAX });
 

@@ -1,7 +1,7 @@
 /** What a key can do now by the rules for sending, and in words that people can act on why not. */
 import { config } from 'openpgp';
 import { publicKeyName, READING } from './algorithms.ts';
-import { judgedAt, parsedKey } from './key-cache.ts';
+import { parsedKey, validationTime } from './key-cache.ts';
 
 export type Ability =
   | { readonly can: true }
@@ -26,7 +26,7 @@ type Choose = (date: Date, by: typeof config) => Promise<Part>;
 /** Throws `malformed` or `too-large`. */
 export async function abilitiesOfKey(publicKey: Uint8Array, atMs: number): Promise<KeyAbilities> {
   const key = await parsedKey(publicKey);
-  const date = judgedAt(atMs);
+  const date = validationTime(atMs);
   const ends = await endsOf(key, date);
   return {
     sign: await abilityOf((at, by) => key.getSigningKey(undefined, at, undefined, by), date, ends),
@@ -42,7 +42,7 @@ export async function abilitiesOfOwnKey(
 ): Promise<KeyAbilities> {
   const key = await parsedKey(publicKey);
   const { sign, encrypt } = await abilitiesOfKey(publicKey, atMs);
-  const date = judgedAt(atMs);
+  const date = validationTime(atMs);
   const here = async (ability: Ability, chosen: () => Promise<Part>): Promise<Ability> => {
     if (!ability.can || secretParts.includes((await chosen()).getFingerprint())) return ability;
     return { can: false, why: 'elsewhere' };

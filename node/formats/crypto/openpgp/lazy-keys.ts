@@ -4,4 +4,4 @@ import { lazy } from '#node/platform/runtime/lazy.ts';
 export const certifiedKey = lazy(async () => (await import('./certify-key.ts')).certifiedKey);
 export const describeKey = lazy(async () => (await import('./public-key.ts')).describeKey);
 export const keyWithSubkey = lazy(async () => (await import('./renew-key.ts')).keyWithSubkey);
-export const prolongedKey = lazy(async () => (await import('./renew-key.ts')).prolongedKey);
+export const withExtendedExpiry = lazy(async () => (await import('./renew-key.ts')).withExtendedExpiry);

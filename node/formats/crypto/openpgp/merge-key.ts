@@ -7,7 +7,7 @@
  */
 import type { Key } from 'openpgp';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { judgedAt, KEY_BYTES_MAX, parsedKey } from './key-cache.ts';
+import { KEY_BYTES_MAX, parsedKey, validationTime } from './key-cache.ts';
 import { isSameSignature, joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
 import { TAG } from './packets.ts';
 import { addressOfUserId } from './user-id-address.ts';
@@ -16,7 +16,7 @@ import { addressOfUserId } from './user-id-address.ts';
 const SIGNATURES_MAX = 100;
 
 /** Null when the copy says nothing new. Both are binary transferable public keys of one fingerprint. */
-export async function withNewerCopy(
+export async function mergeKey(
   known: Uint8Array,
   copy: Uint8Array,
   atMs: number,
@@ -24,11 +24,11 @@ export async function withNewerCopy(
   const key = await parsedKey(known);
   const parts = keyParts(known);
   const bound = new Set(parts.filter(({ tag }) => tag === TAG.userId).map(addressIn));
-  const date = judgedAt(atMs);
+  const date = validationTime(atMs);
   let checked = 0;
   let isNew = false;
   for (const part of keyParts(copy)) {
-    const present = parts.find((one) => isSame(one, part));
+    const present = parts.find((item) => isSame(item, part));
     if (
       !present &&
       (part.tag === TAG.publicKey || (part.tag === TAG.userId && !bound.has(addressIn(part))))
@@ -38,7 +38,7 @@ export async function withNewerCopy(
     const accepted: Uint8Array[] = [];
     let binds = present !== undefined;
     for (const signature of part.signatures) {
-      if (present?.signatures.some((one) => isSameSignature(one, signature))) continue;
+      if (present?.signatures.some((item) => isSameSignature(item, signature))) continue;
       checked += 1;
       if (checked > SIGNATURES_MAX) break;
       const own = await ownSignature(key, part, signature, date);
@@ -64,7 +64,7 @@ export function withRevocation(
   atMs: number,
 ): Promise<Uint8Array | null> {
   const primary = keyParts(known).slice(0, 1);
-  return withNewerCopy(known, joinParts(primary.map((part) => ({ ...part, signatures: [signature] }))), atMs);
+  return mergeKey(known, joinParts(primary.map((part) => ({ ...part, signatures: [signature] }))), atMs);
 }
 
 /** When the newest signature was made that binds the part as it is known. */
@@ -72,7 +72,7 @@ async function boundSince(key: Key, part: KeyPart | undefined, date: Date): Prom
   const own = (part?.signatures ?? []).map((signature) =>
     ownSignature(key, part as KeyPart, signature, date),
   );
-  return Math.max(0, ...(await Promise.all(own)).map((one) => (one?.binds ? one.madeAtMs : 0)));
+  return Math.max(0, ...(await Promise.all(own)).map((item) => (item?.binds ? item.madeAtMs : 0)));
 }
 
 const isSame = (a: KeyPart, b: KeyPart): boolean => a.tag === b.tag && Buffer.compare(a.body, b.body) === 0;

@@ -4,7 +4,7 @@
  */
 import { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { judgedAt, parsedKey } from './key-cache.ts';
+import { parsedKey, validationTime } from './key-cache.ts';
 import { joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
 import { TAG } from './packets.ts';
 import { addressOfUserId } from './user-id-address.ts';
@@ -34,7 +34,7 @@ export function minimalKey(publicKey: Uint8Array, address: string, atMs: number)
 
 async function makeMinimal(publicKey: Uint8Array, address: string, atMs: number): Promise<Uint8Array | null> {
   const key = await parsedKey(publicKey);
-  const date = judgedAt(atMs);
+  const date = validationTime(atMs);
   const encrypting = await key.getEncryptionKey(undefined, date).catch(() => null);
   const isWanted = ({ tag, body }: KeyPart): boolean => {
     if (tag === TAG.publicSubkey) return encrypting !== null && isBody(encrypting.keyPacket, body);

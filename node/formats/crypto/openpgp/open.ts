@@ -29,7 +29,7 @@ import { parsedKey } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { allPackets, plainOctets } from './packet-list.ts';
 import { bodyOf, type PacketPlace, packetsOf, TAG } from './packets.ts';
-import { type FindSigners, judge } from './verify.ts';
+import { type FindSigners, verifySignatures } from './verify.ts';
 
 // What can be told of an encrypted OpenPGP message without a key: whom it is for, and how its data is protected.
 
@@ -73,9 +73,9 @@ function encryptedParts(binary: Uint8Array): EncryptedParts | null {
         }
         return {
           data: place,
-          recipients: sessionKeys.map((one) => ({
-            ...recipientOf(binary, one),
-            pkesk: binary.subarray(one.start, one.end),
+          recipients: sessionKeys.map((item) => ({
+            ...recipientOf(binary, item),
+            pkesk: binary.subarray(item.start, item.end),
           })),
           ...protectionOf(binary, place),
         };
@@ -315,7 +315,9 @@ async function inside(
   );
   if (signatures.length > 0) {
     const { findSigners, atMs } = request;
-    layers.push(await judge({ signatures, literal, detached: false, findSigners, atMs, whole: true }));
+    layers.push(
+      await verifySignatures({ signatures, literal, detached: false, findSigners, atMs, whole: true }),
+    );
   }
   return { kind: 'opened', content: data.getBytes(), fileName: data.getFilename(), layers };
 }

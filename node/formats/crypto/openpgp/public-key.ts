@@ -8,7 +8,7 @@ import type { Key } from 'openpgp';
 import { publicKeyName, READING } from './algorithms.ts';
 import { isArmoured, readArmour, writeArmour } from './armour.ts';
 import { fingerprintOf, keyIdOf } from './fingerprint.ts';
-import { judgedAt, KEY_BYTES_MAX, parsedKey } from './key-cache.ts';
+import { KEY_BYTES_MAX, parsedKey, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetsOf, TAG } from './packets.ts';
 import { issuersOf } from './subpackets.ts';
@@ -72,9 +72,9 @@ export async function importPublicKeys(
       else found.push(...block);
     }
   });
-  for (const one of found) {
+  for (const item of found) {
     await attempt(async () => {
-      const publicKey = options.selfSignaturesOnly ? withoutForeignSignatures(one) : one;
+      const publicKey = options.selfSignaturesOnly ? withoutForeignSignatures(item) : item;
       keys.push(await describeKey(publicKey, options.atMs));
     });
   }
@@ -109,7 +109,7 @@ function keysIn(binary: Uint8Array): readonly Uint8Array[] | 'secret-key' {
 export async function describeKey(publicKey: Uint8Array, atMs: number): Promise<OpenPgpKeyDescription> {
   const key = await parsedKey(publicKey);
   const { name, weak } = publicKeyName(key.getAlgorithmInfo());
-  const date = judgedAt(atMs);
+  const date = validationTime(atMs);
   return {
     fingerprint: key.getFingerprint(),
     keyIds: key.getKeyIDs().map((id) => id.toHex()),

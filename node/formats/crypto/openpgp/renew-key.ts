@@ -8,7 +8,7 @@ import { enums } from 'openpgp';
 import type { KeyRevocationReason } from '#domain/pki/keys/key-record.ts';
 import { READING } from './algorithms.ts';
 import { fingerprintOf } from './fingerprint.ts';
-import { judgedAt, parsedKey } from './key-cache.ts';
+import { parsedKey, validationTime } from './key-cache.ts';
 import { bodyOfPacket, joinParts, type KeyPart, keyParts, ownSignature } from './key-parts.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
@@ -23,7 +23,7 @@ import {
 import { hashedSubpacketsOf, SUBPACKET, secondsOctets, subpacket } from './subpackets.ts';
 
 /** Said anew by each signature, or of the signature that said it before. */
-const SAID_ANEW: readonly number[] = [
+const REPLACED_SUBPACKETS: readonly number[] = [
   SUBPACKET.created,
   SUBPACKET.signatureExpires,
   SUBPACKET.issuerKeyId,
@@ -40,7 +40,7 @@ const REASONS: Readonly<Record<KeyRevocationReason, number>> = {
 };
 
 /** All parts that have an end get this one; what never ends stays so. */
-export async function prolongedKey(
+export async function withExtendedExpiry(
   signer: OpenPgpSigner,
   expiresAtMs: number,
   atMs: number,
@@ -52,7 +52,7 @@ export async function prolongedKey(
     let newest: { readonly octets: Uint8Array; readonly madeAtMs: number } | null = null;
     let isRevoked = false;
     for (const octets of part.signatures) {
-      const own = await ownSignature(key, part, octets, judgedAt(by.atMs));
+      const own = await ownSignature(key, part, octets, validationTime(by.atMs));
       if (own?.binds === false) isRevoked = true;
       if (own?.binds && own.madeAtMs >= (newest?.madeAtMs ?? 0)) newest = { octets, madeAtMs: own.madeAtMs };
     }
@@ -64,7 +64,7 @@ export async function prolongedKey(
     const made = part.tag === TAG.publicSubkey ? part.body : primary.body;
     const seconds = secondsOctets(expiresAtMs - Buffer.from(made).readUInt32BE(1) * 1000);
     const kept = fields
-      .filter(({ type }) => !SAID_ANEW.includes(type) && type !== SUBPACKET.keyExpires)
+      .filter(({ type }) => !REPLACED_SUBPACKETS.includes(type) && type !== SUBPACKET.keyExpires)
       .map(({ type, content, isCritical }) => subpacket(type, content, isCritical));
     const kind = bodyOfPacket(newest.octets)[1] as enums.signature;
     const signed = Buffer.concat([signedKeyOctets(by.packet.version, primary.body), besideKey(part, by)]);
@@ -129,7 +129,7 @@ export async function keyWithSubkey(
 /** Fingerprints of those that partners encrypt to now, and that do nothing else. */
 async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<string[]> {
   const key = await parsedKey(publicKey);
-  const date = judgedAt(atMs);
+  const date = validationTime(atMs);
   const found: string[] = [];
   for (const { keyPacket } of key.subkeys) {
     const id = keyPacket.getKeyID();

@@ -9,7 +9,7 @@ import { issuersOf } from './subpackets.ts';
 
 const KEY_REVOCATION = 0x20; // RFC 9580 §5.2.1.11
 
-export interface LoneRevocation {
+export interface StandaloneRevocation {
   /** The signature packet with its header. */
   readonly packet: Uint8Array;
   /** The key ID that it names as its issuer; hex, lower case. */
@@ -17,8 +17,8 @@ export interface LoneRevocation {
 }
 
 /** `file`: binary or armoured. Reading ends at the first damage. */
-export function loneRevocations(file: Uint8Array): LoneRevocation[] {
-  const found: LoneRevocation[] = [];
+export function standaloneRevocations(file: Uint8Array): StandaloneRevocation[] {
+  const found: StandaloneRevocation[] = [];
   try {
     for (const binary of isArmoured(file) ? readArmour(file).map((block) => block.binary) : [file]) {
       let followsKey = false;

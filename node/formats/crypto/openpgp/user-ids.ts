@@ -3,7 +3,7 @@
  */
 import type { Key } from 'openpgp';
 import { READING } from './algorithms.ts';
-import { judgedAt } from './key-cache.ts';
+import { validationTime } from './key-cache.ts';
 import { addressOfUserId } from './user-id-address.ts';
 
 const USER_IDS_MAX = 100; // Each costs a signature check; the rest of a key with more is not looked at.
@@ -17,7 +17,7 @@ interface BoundUserIds {
 
 /** Only user ids with a valid self-signature that are not revoked. */
 export async function boundUserIds(key: Key, atMs: number): Promise<BoundUserIds> {
-  const date = judgedAt(atMs);
+  const date = validationTime(atMs);
   const bound: string[] = [];
   for (const user of key.users.slice(0, USER_IDS_MAX)) {
     if (!user.userID) continue;

@@ -9,7 +9,7 @@ import { createMessage, enums, type Key, LiteralDataPacket, PacketList, Signatur
 import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
 import { hashName, hashStrength, publicKeyName, READING } from './algorithms.ts';
 import { isArmoured, readArmour } from './armour.ts';
-import { CLOCK_SKEW_MS, judgedAt, parsedKey } from './key-cache.ts';
+import { CLOCK_SKEW_MS, parsedKey, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { plainOctets } from './packet-list.ts';
 import { boundUserIds } from './user-ids.ts';
@@ -45,7 +45,12 @@ export async function verifyDetached(request: DetachedVerification): Promise<Sig
   const { whole } = request;
   const signatures = await signaturesIn(request.signature);
   if (signatures === 'malformed') return notVerified('malformed', whole);
-  return judge({ ...request, signatures, literal: await literalOf(request.content), detached: true });
+  return verifySignatures({
+    ...request,
+    signatures,
+    literal: await literalOf(request.content),
+    detached: true,
+  });
 }
 
 async function signaturesIn(signature: Uint8Array): Promise<PacketList<SignaturePacket> | 'malformed'> {
@@ -67,7 +72,7 @@ async function literalOf(content: Uint8Array): Promise<LiteralDataPacket> {
   return packets.find((packet) => packet instanceof LiteralDataPacket) as LiteralDataPacket;
 }
 
-export interface Judgement {
+export interface VerificationRequest {
   /** Signature packets; what the library could not read is there as another class. */
   readonly signatures: readonly unknown[];
   readonly literal: LiteralDataPacket;
@@ -77,7 +82,7 @@ export interface Judgement {
   readonly whole: boolean;
 }
 
-export async function judge(request: Judgement): Promise<SignedReport> {
+export async function verifySignatures(request: VerificationRequest): Promise<SignedReport> {
   const { signatures, whole } = request;
   const [signature] = signatures;
   if (signatures.length === 0) return notVerified('no-signer', whole);
@@ -163,7 +168,7 @@ function namesOf(
 async function mathematicalProblem(
   signature: SignaturePacket,
   { packet }: FoundKey,
-  { literal, detached }: Judgement,
+  { literal, detached }: VerificationRequest,
 ): Promise<SignatureProblem | null> {
   if (hashStrength(signature.hashAlgorithm as number) === 'forbidden') return 'forbidden-algorithm';
   const { algorithm, bits = 0 } = packet.getAlgorithmInfo();
@@ -200,7 +205,7 @@ async function keyProblem(
   if (created.getTime() > atMs + CLOCK_SKEW_MS) return 'future-dated';
   const expiry = signature.getExpirationTime();
   if (expiry instanceof Date && expiry.getTime() <= atMs) return 'expired';
-  if (await key.isRevoked(undefined, undefined, judgedAt(atMs), READING)) return 'revoked';
+  if (await key.isRevoked(undefined, undefined, validationTime(atMs), READING)) return 'revoked';
   const signs = (date: Date): Promise<unknown> =>
     key.getSigningKey(signature.issuerKeyID, date, undefined, READING);
   try {
@@ -210,9 +215,9 @@ async function keyProblem(
     const text = (error as Error).message;
     if (/revoked/.test(text)) return 'revoked';
     // A key whose self-signature was renewed says nothing of the time before; what it says now counts then.
-    const wasThere = created.getTime() >= key.getCreationTime().getTime();
-    const holdsNow = wasThere && (await signs(judgedAt(atMs)).then(Boolean, () => false));
-    return holdsNow ? null : /expired/.test(text) ? 'expired' : 'wrong-usage';
+    const existed = created.getTime() >= key.getCreationTime().getTime();
+    const isValidNow = existed && (await signs(validationTime(atMs)).then(Boolean, () => false));
+    return isValidNow ? null : /expired/.test(text) ? 'expired' : 'wrong-usage';
   }
 }
 

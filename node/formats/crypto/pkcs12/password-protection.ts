@@ -202,7 +202,7 @@ const HMACS: Readonly<Record<string, string>> = {
 };
 
 /** MacData: whether `content` was sealed under this password. */
-export function macHolds(macData: BerCursor, content: Uint8Array, password: PasswordForm): boolean {
+export function verifyMac(macData: BerCursor, content: Uint8Array, password: PasswordForm): boolean {
   const digestInfo = macData.sequence();
   const algorithm = readAlgorithm(digestInfo);
   const expected = digestInfo.octets();

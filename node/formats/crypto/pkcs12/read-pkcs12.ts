@@ -12,7 +12,7 @@ import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { type PasswordForm, passwordForms } from './password-encodings.ts';
-import { decryptWithPassword, macHolds } from './password-protection.ts';
+import { decryptWithPassword, verifyMac } from './password-protection.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
 
 const FILE_BYTES_MAX = 4 * 1024 * 1024; // A key with a long chain has some 20 KB.
@@ -57,7 +57,7 @@ function readUnder(octets: Uint8Array, password: PasswordForm): Pkcs12Content {
     pfx.number();
     const safe = dataOf(pfx.sequence());
     const macData = pfx.optional(TAG.sequence);
-    if (macData && !macHolds(macData.children(), safe, password)) {
+    if (macData && !verifyMac(macData.children(), safe, password)) {
       throw new Pkcs12Error('wrong-password', 'the integrity check fails under this password');
     }
     isAuthentic = macData !== null;
@@ -106,10 +106,10 @@ function decryptedOf(contentInfo: BerCursor, password: PasswordForm): Uint8Array
   content.oid();
   const algorithm = readAlgorithm(content);
   const ciphertext = content.optionalContext(0)?.octets() ?? new Uint8Array();
-  return looksRight(decryptWithPassword(algorithm, password, ciphertext));
+  return checkDecrypted(decryptWithPassword(algorithm, password, ciphertext));
 }
 
-function looksRight(plain: Buffer): Buffer {
+function checkDecrypted(plain: Buffer): Buffer {
   try {
     readBer(plain, TAG.sequence);
     return plain;
@@ -140,7 +140,7 @@ function readBag(bag: BerCursor, password: PasswordForm, into: Bags, depth: numb
     case OID.shroudedKeyBag: {
       const fields = value.children();
       const plain = decryptWithPassword(readAlgorithm(fields), password, fields.octets());
-      into.keys.push({ pkcs8: looksRight(plain), friendlyName: friendlyNameOf(attributes) });
+      into.keys.push({ pkcs8: checkDecrypted(plain), friendlyName: friendlyNameOf(attributes) });
       return;
     }
     case OID.certBag: {

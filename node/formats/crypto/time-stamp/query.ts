@@ -37,7 +37,7 @@ export function writeTimeStampQuery({ imprint, nonce, policy }: TimeStampQuery):
   );
 }
 
-export type TimeStampAnswer =
+export type TimeStampResp =
   | { readonly kind: 'granted'; readonly token: Uint8Array }
   | { readonly kind: 'refused'; readonly why: string };
 
@@ -52,29 +52,29 @@ const FAILURES: Readonly<Record<number, string>> = {
   17: 'it cannot give what was asked for besides',
   25: 'it has a fault of its own',
 };
-const OWN_WORDS_MAX = 200;
+const STATUS_TEXT_MAX = 200;
 
 /** What is no answer at all is refused, too. */
-export function readTimeStampAnswer(der: Uint8Array): TimeStampAnswer {
+export function readTimeStampResponse(der: Uint8Array): TimeStampResp {
   try {
     const fields = readBer(der, TAG.sequence).children();
     const status = fields.sequence();
     const isGranted = status.number() <= 1; // 1: with modifications, which the check of the token finds.
     if (isGranted && !fields.atEnd) return { kind: 'granted', token: fields.next(TAG.sequence).raw };
-    return { kind: 'refused', why: whyRefused(status) };
+    return { kind: 'refused', why: rejectionReason(status) };
   } catch (error) {
     if (!(error instanceof Asn1Error)) throw error;
     return { kind: 'refused', why: 'what it sent is no answer to a request for a time stamp' };
   }
 }
 
-function whyRefused(status: BerCursor): string {
+function rejectionReason(status: BerCursor): string {
   const words = status.optional(TAG.sequence)?.children();
   const bits = status.optional(TAG.bitString)?.bits().bytes ?? new Uint8Array(0);
   const known = Object.keys(FAILURES).find(
     (bit) => (bits[Number(bit) >> 3] ?? 0) & (0x80 >> (Number(bit) & 7)),
   );
-  const own = words && !words.atEnd ? words.next().text().slice(0, OWN_WORDS_MAX) : '';
+  const own = words && !words.atEnd ? words.next().text().slice(0, STATUS_TEXT_MAX) : '';
   const reasons = [known === undefined ? '' : (FAILURES[Number(known)] ?? ''), own && `it says: ${own}`];
   return reasons.filter((text) => text !== '').join('; ') || 'it gives no reason';
 }

@@ -8,13 +8,13 @@ import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
 import { attributeValues } from './distinguished-name.ts';
-import { commonBreaches, sameKeyId, violated } from './profile-rules.ts';
+import { commonViolations, sameKeyId, violated } from './profile-rules.ts';
 
 const ROOT_VALIDITY_DAYS_MAX = 9132; // §6.1.7.1
 const ROOT_VALIDITY_DAYS_MIN = 2922;
 
 /** What a self-signed authority breaks. */
-export function breachesOfRootProfile(certificate: X509Certificate): string[] {
+export function rootProfileViolations(certificate: X509Certificate): string[] {
   const { extensions, subject } = certificate;
   const days = (certificate.notAfterMs - certificate.notBeforeMs + 1_000) / DAY_MS;
   const has = (type: string): boolean => attributeValues(subject, type).length === 1;
@@ -29,7 +29,7 @@ export function breachesOfRootProfile(certificate: X509Certificate): string[] {
     [extensions.subjectKeyId !== null, 'no key identifier'],
     [has(OID.commonName) && has(OID.organizationName) && has(OID.countryName), 'subject without CN, O and C'],
   ];
-  return [...commonBreaches(certificate), ...violated(rules)];
+  return [...commonViolations(certificate), ...violated(rules)];
 }
 
 const USAGE: Readonly<Record<AuthorityPurpose, string>> = {
@@ -38,7 +38,7 @@ const USAGE: Readonly<Record<AuthorityPurpose, string>> = {
 };
 
 /** What an authority below another one breaks. An authority for mail must not be one for servers, too (§7.1.2.2 g). */
-export function breachesOfSubordinateProfile(
+export function subordinateProfileViolations(
   certificate: X509Certificate,
   issuer: X509Certificate,
   purpose: AuthorityPurpose,
@@ -61,11 +61,11 @@ export function breachesOfSubordinateProfile(
     [extensions.issuerUrls.every(isHttp), 'an address of the issuer that is not http'],
     [has(OID.commonName) && has(OID.organizationName) && has(OID.countryName), 'subject without CN, O and C'],
   ];
-  return [...commonBreaches(certificate), ...violated(rules)];
+  return [...commonViolations(certificate), ...violated(rules)];
 }
 
 /** What keeps an authority that somebody else certified from issuing people's certificates. `issuer`: when it is known. */
-export function breachesOfOtherIssuer(
+export function externalCaViolations(
   certificate: X509Certificate,
   issuer: X509Certificate | null,
   nowMs: number,

@@ -12,7 +12,7 @@ const REMEMBERED_BYTES_MAX = 8192; // Usual ones have one or two KB; strangers c
 const remembered = new LRUCache<string, X509Certificate>({ max: REMEMBERED_MAX });
 
 /** As `readCertificate`. */
-export function rememberedCertificate(der: Uint8Array): X509Certificate {
+export function cachedCertificate(der: Uint8Array): X509Certificate {
   if (der.length > REMEMBERED_BYTES_MAX) return readCertificate(der);
   const key = Buffer.from(der.buffer, der.byteOffset, der.length).toString('latin1');
   const certificate = remembered.get(key) ?? readCertificate(Uint8Array.from(der));

@@ -81,7 +81,7 @@ function randomSerial(): Uint8Array {
 }
 
 /**
- * Issues a certificate below `issuer`: with both key identifiers, and no longer than the issuer is valid. `breachesOf` sees the
+ * Issues a certificate below `issuer`: with both key identifiers, and no longer than the issuer is valid. `findViolations` sees the
  * finished content before it is signed.
  *
  * Rejects with X509Error `profile-violation`.
@@ -97,7 +97,7 @@ export async function issueBelow(
     readonly extensions: readonly DerNode[];
   },
   sign: Signer,
-  breachesOf: (draft: X509Certificate) => string[],
+  findViolations: (draft: X509Certificate) => string[],
 ): Promise<X509Certificate> {
   const { subject, publicKey, validityDays, atMs } = parts;
   const authorityKeyId = issuer.extensions.subjectKeyId;
@@ -117,19 +117,19 @@ export async function issueBelow(
     extensions,
     scheme,
   });
-  return verified(await signChecked(tbs, scheme, sign, breachesOf), issuer);
+  return verified(await signChecked(tbs, scheme, sign, findViolations), issuer);
 }
 
 export async function signChecked(
   tbs: Uint8Array,
   scheme: SignatureScheme,
   sign: Signer,
-  breachesOf: (draft: X509Certificate) => string[],
+  findViolations: (draft: X509Certificate) => string[],
 ): Promise<X509Certificate> {
   const assemble = (signature: Uint8Array): X509Certificate =>
     readCertificate(encodeDer(sequence(tbs, writeSignatureAlgorithm(scheme), bitString(signature))));
-  const breaches = breachesOf(assemble(new Uint8Array(1)));
-  if (breaches.length > 0) throw new X509Error('profile-violation', breaches.join('; '));
+  const violations = findViolations(assemble(new Uint8Array(1)));
+  if (violations.length > 0) throw new X509Error('profile-violation', violations.join('; '));
   return assemble(await sign(scheme, tbs));
 }
 

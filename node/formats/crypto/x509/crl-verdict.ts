@@ -12,7 +12,7 @@ import type { Revocation } from './revocation.ts';
 const CLOCK_SKEW_MS = 5 * 60_000; // A CRL issued this minute by a server whose clock is ahead of ours.
 
 /** A list whose signature is that of the CA that issued the certificate, or of one that may sign lists for it. */
-export interface SignedList {
+export interface VerifiedCrl {
   readonly crl: Crl;
   /** SHA-256 of the public key that signed it. */
   readonly signerKey: string;
@@ -24,30 +24,30 @@ export interface SignedList {
 }
 
 /** Who signed a list, where that is not the key that signed the certificates. The caller has found that he may. */
-export interface ListOrigin {
+export interface CrlOrigin {
   readonly signer: X509Certificate;
   readonly url: string;
 }
 
 /** Null when the signature is not the signer's. `issuer` issued the certificates that it is asked about. */
-export function signedList(crl: Crl, issuer: X509Certificate, origin?: ListOrigin): SignedList | null {
+export function verifiedCrl(crl: Crl, issuer: X509Certificate, origin?: CrlOrigin): VerifiedCrl | null {
   const signer = origin?.signer ?? issuer;
   if (crl.issuer.key !== signer.subject.key || !crl.isSignedBy(signer)) return null;
   const signerKey = signer.publicKeySha256;
   return { crl, signerKey, onlyAt: signerKey === issuer.publicKeySha256 ? null : (origin?.url ?? null) };
 }
 
-export type ListVerdict =
+export type CrlVerdict =
   | { readonly kind: 'good'; readonly untilMs: number }
   | Revocation
   | { readonly kind: 'unknown' };
 
 /** `known`: in any order, also several editions of one list. */
-export function listVerdict(
-  known: readonly SignedList[],
+export function crlVerdict(
+  known: readonly VerifiedCrl[],
   certificate: X509Certificate,
   nowMs: number,
-): ListVerdict {
+): CrlVerdict {
   const lists = known
     .filter(({ onlyAt }) => onlyAt === null || namesAddress(certificate, onlyAt))
     .filter(({ crl }) => crl.issuer.key === certificate.issuer.key || crl.scope.indirect);
@@ -57,7 +57,7 @@ export function listVerdict(
     // Either may name a hold that was lifted since.
     if (lists.some((other) => replaces(other, list) || holdsChangesOf(other, list))) continue;
     const later = lists.find(
-      (other) => tellsChangesOf(other, list) && !lists.some((newer) => replaces(newer, other)),
+      (other) => isDeltaOf(other, list) && !lists.some((newer) => replaces(newer, other)),
     );
     const { crl } = list;
     const newest = later && vouches(later.crl, nowMs) ? later.crl : crl;
@@ -86,27 +86,27 @@ function namesAddress({ extensions }: X509Certificate, url: string): boolean {
 }
 
 /** Same issuer, key and scope: what RFC 5280 §6.3.3 c asks of a list of changes, too. */
-function isOfOneKind(a: SignedList, b: SignedList): boolean {
+function isOfOneKind(a: VerifiedCrl, b: VerifiedCrl): boolean {
   return (
     a.signerKey === b.signerKey && a.crl.issuer.key === b.crl.issuer.key && a.crl.scopeKey === b.crl.scopeKey
   );
 }
 
 /** A later edition of the same list. */
-function replaces(later: SignedList, list: SignedList): boolean {
+function replaces(later: VerifiedCrl, list: VerifiedCrl): boolean {
   const isSameForm = (later.crl.deltaBase === null) === (list.crl.deltaBase === null);
   return isSameForm && later.crl.thisUpdateMs > list.crl.thisUpdateMs && isOfOneKind(later, list);
 }
 
 /** What changed since a list that is not newer than this one. */
-function tellsChangesOf(changes: SignedList, complete: SignedList): boolean {
+function isDeltaOf(changes: VerifiedCrl, complete: VerifiedCrl): boolean {
   const { deltaBase, number } = changes.crl;
   if (deltaBase === null || complete.crl.deltaBase !== null || !isOfOneKind(changes, complete)) return false;
   return deltaBase <= (complete.crl.number ?? -1n) && (number ?? 0n) > (complete.crl.number ?? 0n);
 }
 
 /** A complete list that is as new as the changes holds them already. */
-function holdsChangesOf(complete: SignedList, changes: SignedList): boolean {
+function holdsChangesOf(complete: VerifiedCrl, changes: VerifiedCrl): boolean {
   if (changes.crl.deltaBase === null || complete.crl.deltaBase !== null) return false;
   return isOfOneKind(changes, complete) && (complete.crl.number ?? -1n) >= (changes.crl.number ?? 0n);
 }

@@ -217,7 +217,7 @@ function qualifiersAreKnown(value: Uint8Array): boolean {
     const policy = policies.sequence();
     policy.oid();
     const found = policy.optional(TAG.sequence)?.children();
-    return found ? readAll(found, (one) => one.sequence().oid()) : [];
+    return found ? readAll(found, (item) => item.sequence().oid()) : [];
   });
   const known: readonly string[] = [OID.policyQualifierCps, OID.policyQualifierNotice];
   return qualifiers.flat().every((type) => known.includes(type));

@@ -16,7 +16,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
-import { breachesOfRootProfile, breachesOfSubordinateProfile } from './authority-profile.ts';
+import { rootProfileViolations, subordinateProfileViolations } from './authority-profile.ts';
 import type { X509Certificate } from './certificate.ts';
 import {
   certificateContent,
@@ -67,7 +67,7 @@ export async function issueRoot(request: RootRequest, sign: Signer): Promise<X50
     extension(OID.subjectKeyIdentifier, octetString(keyIdentifier(publicKey))),
   ];
   const tbs = certificateContent({ issuer: name, subject: name, validity, publicKey, extensions, scheme });
-  const root = await signChecked(tbs, scheme, sign, breachesOfRootProfile);
+  const root = await signChecked(tbs, scheme, sign, rootProfileViolations);
   return verified(root, root);
 }
 
@@ -80,7 +80,7 @@ export async function issueSubordinate(request: SubordinateRequest, sign: Signer
     ...issuerAccess({ issuerUrl }),
   ];
   const parts = { subject: nameOfAuthority(request), publicKey, validityDays, atMs, extensions };
-  return issueBelow(issuer, parts, sign, (draft) => breachesOfSubordinateProfile(draft, issuer, purpose));
+  return issueBelow(issuer, parts, sign, (draft) => subordinateProfileViolations(draft, issuer, purpose));
 }
 
 /** What an authority of this purpose may do; no further authority below it. */

@@ -20,7 +20,7 @@ import type { X509Certificate } from './certificate.ts';
 import { distributionPoint, extension, issueBelow, issuerAccess, usageBits } from './certificate-content.ts';
 import { type NameAttribute, writeName } from './distinguished-name.ts';
 import type { KeyUsageBit } from './extensions.ts';
-import { breachesOfMailProfile } from './mail-profile.ts';
+import { mailProfileViolations } from './mail-profile.ts';
 import { exchangeBit } from './profile-rules.ts';
 import { MAIL_POLICIES } from './subject-profile.ts';
 
@@ -78,7 +78,7 @@ export async function issueMailCertificate(
     ...(usage === 'sign' ? [] : [extension(OID.smimeCapabilities, CAPABILITIES)]),
   ];
   const parts = { subject: writeName(name), publicKey, validityDays, atMs, extensions };
-  return issueBelow(issuer, parts, sign, (draft) => breachesOfMailProfile(draft, issuer, atMs));
+  return issueBelow(issuer, parts, sign, (draft) => mailProfileViolations(draft, issuer, atMs));
 }
 
 /** Key separation: each certificate allows what it is for, and nothing else. */

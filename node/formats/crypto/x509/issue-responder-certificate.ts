@@ -40,10 +40,10 @@ export async function issueResponderCertificate(
   ];
   const subject = writeName([{ oid: OID.commonName, value: commonName }]);
   const parts = { subject, publicKey, validityDays, atMs, extensions };
-  return issueBelow(issuer, parts, sign, breachesOfResponderProfile);
+  return issueBelow(issuer, parts, sign, responderProfileViolations);
 }
 
-function breachesOfResponderProfile({ notBeforeMs, notAfterMs, extensions }: X509Certificate): string[] {
+function responderProfileViolations({ notBeforeMs, notAfterMs, extensions }: X509Certificate): string[] {
   const rules: [boolean, string][] = [
     [notAfterMs - notBeforeMs <= VALIDITY_DAYS_MAX * DAY_MS, 'valid for too long'],
     [extensions.basicConstraints?.ca !== true, 'a responder must not be a CA'],

@@ -58,10 +58,10 @@ export async function issueServerCertificate(
   const named =
     hostname.length <= COMMON_NAME_CHARACTERS_MAX ? [{ oid: OID.commonName, value: hostname }] : [];
   const parts = { subject: writeName(named), publicKey, validityDays, atMs, extensions };
-  return issueBelow(issuer, parts, sign, (certificate) => breachesOfTlsProfile(certificate, use));
+  return issueBelow(issuer, parts, sign, (certificate) => tlsProfileViolations(certificate, use));
 }
 
-function breachesOfTlsProfile(
+function tlsProfileViolations(
   { notBeforeMs, notAfterMs, extensions }: X509Certificate,
   use: string,
 ): string[] {

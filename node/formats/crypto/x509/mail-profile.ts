@@ -11,14 +11,14 @@ import type { X509Certificate } from './certificate.ts';
 import type { KeyUsageBit } from './extensions.ts';
 import { extensionsIn } from './extensions.ts';
 import { addressesOf } from './mail-usage.ts';
-import { commonBreaches, exchangeBit, sameKeyId, violated } from './profile-rules.ts';
-import { breachesOfSubject, MAIL_POLICIES, subjectKindOf } from './subject-profile.ts';
+import { commonViolations, exchangeBit, sameKeyId, violated } from './profile-rules.ts';
+import { MAIL_POLICIES, subjectKindOf, subjectViolations } from './subject-profile.ts';
 
 const MAIL_VALIDITY_DAYS_MAX = 825; // §6.3.2, strict and multipurpose
 const BACKDATE_MS_MAX = 48 * 3_600_000; // As for TLS certificates; the S/MIME rules give no number.
 
 /** What the certificate of a person breaks; empty when it may be issued. */
-export function breachesOfMailProfile(
+export function mailProfileViolations(
   certificate: X509Certificate,
   issuer: X509Certificate,
   nowMs: number,
@@ -55,10 +55,10 @@ export function breachesOfMailProfile(
     [usageFitsKey(certificate), 'key usage does not fit the key'],
   ];
   return [
-    ...commonBreaches(certificate),
+    ...commonViolations(certificate),
     ...violated(rules),
-    ...breachesOfFlags(certificate),
-    ...breachesOfSubject(certificate, kind ?? 'mailbox'),
+    ...flagViolations(certificate),
+    ...subjectViolations(certificate, kind ?? 'mailbox'),
   ];
 }
 
@@ -79,7 +79,7 @@ const CRITICAL: Readonly<Record<string, boolean | null>> = {
   [OID.smimeCapabilities]: false,
 };
 
-function breachesOfFlags(certificate: X509Certificate): string[] {
+function flagViolations(certificate: X509Certificate): string[] {
   const flags = extensionFlags(certificate);
   const isNameless = certificate.subject.relative.length === 0;
   const wanted: Readonly<Record<string, boolean | null>> = { ...CRITICAL, [OID.subjectAltName]: isNameless };

@@ -22,7 +22,7 @@ import { extensionsIn } from './extensions.ts';
 import { malformed } from './x509-error.ts';
 
 const NONCE_BYTES_MAX = 128; // RFC 9654 §2.1
-const QUESTIONS_MAX = 20; // A chain has five; more in one request is no client of ours.
+const REQUESTS_MAX = 20; // A chain has five; more in one request is no client of ours.
 
 export interface OcspRequest {
   readonly ids: readonly CertificateId[];
@@ -53,7 +53,7 @@ export function readOcspRequest(der: Uint8Array): OcspRequest {
       const request = list.sequence();
       ids.push(readCertificateId(request));
       refuseCritical(request.optionalContext(0)?.children().sequence());
-      if (ids.length > QUESTIONS_MAX) throw malformed('too many certificates');
+      if (ids.length > REQUESTS_MAX) throw malformed('too many certificates');
     }
     if (ids.length === 0) throw malformed('a question about nothing');
     return { ids, nonce: extensions ? readNonce(extensions) : null };

@@ -169,19 +169,19 @@ export type OcspVerdict =
   /** `why`: of the response, as the end of a sentence. */
   | { readonly kind: 'none'; readonly why: string };
 
-export interface AskedFor {
+export interface OcspQuery {
   readonly id: CertificateId;
   readonly issuer: X509Certificate;
   readonly nonce: Uint8Array | null;
   readonly atMs: number;
 }
 
-export function ocspVerdict(response: OcspResponse, { id, issuer, nonce, atMs }: AskedFor): OcspVerdict {
+export function ocspVerdict(response: OcspResponse, { id, issuer, nonce, atMs }: OcspQuery): OcspVerdict {
   const none = (why: string): OcspVerdict => ({ kind: 'none', why });
   // Many responders sign in advance and leave the nonce out (RFC 5019 §2.2.1).
   if (nonce && response.nonce && Buffer.compare(response.nonce, nonce) !== 0)
     return none('answers another question');
-  const answer = response.answers.find((one) => isSameId(one.id, id));
+  const answer = response.answers.find((item) => isSameId(item.id, id));
   if (!answer) return none('does not speak about the certificate');
   if (response.hasUnknownCritical) return none('has an extension that is not known here');
   if (response.isWeaklySigned) return none('is signed with a weak algorithm');
@@ -198,12 +198,12 @@ export function ocspVerdict(response: OcspResponse, { id, issuer, nonce, atMs }:
 
 /** §4.2.2.2: the CA that issued the certificate, or the holder of one that it issued for signing answers. */
 function signerOf(response: OcspResponse, issuer: X509Certificate, atMs: number): X509Certificate | null {
-  const delegates = response.certificates.filter((one) => mayAnswerFor(one, issuer, atMs));
-  const named = [issuer, ...delegates].filter((one) => isNamed(response, one));
-  return named.find((one) => response.isSignedBy(one)) ?? null;
+  const delegates = response.certificates.filter((item) => mayRespondFor(item, issuer, atMs));
+  const named = [issuer, ...delegates].filter((item) => isNamed(response, item));
+  return named.find((item) => response.isSignedBy(item)) ?? null;
 }
 
-function mayAnswerFor(delegate: X509Certificate, issuer: X509Certificate, atMs: number): boolean {
+function mayRespondFor(delegate: X509Certificate, issuer: X509Certificate, atMs: number): boolean {
   const { extendedKeyUsage, keyUsage, unknownCritical } = delegate.extensions;
   return (
     extendedKeyUsage?.includes(OID.ocspSigning) === true &&

@@ -37,7 +37,7 @@ export function* pathsOf(leaf: X509Certificate, request: PathRequest): Generator
 }
 
 /** How far a fault lets us believe that this was the path meant; larger is told in preference. */
-const TELLING: Readonly<Record<PathProblem, number>> = {
+const FAULT_PRIORITY: Readonly<Record<PathProblem, number>> = {
   'no-path': 0,
   'bad-signature': 1,
   'not-a-ca': 2,
@@ -87,6 +87,6 @@ class Search {
   }
 
   #note(fault: PathFault): void {
-    if (!this.fault || TELLING[fault.problem] > TELLING[this.fault.problem]) this.fault = fault;
+    if (!this.fault || FAULT_PRIORITY[fault.problem] > FAULT_PRIORITY[this.fault.problem]) this.fault = fault;
   }
 }

@@ -50,7 +50,7 @@ export function validatePath(path: readonly X509Certificate[], demand: PathDeman
     }
     if (!isAnchor && certificate.signatureAlgorithm.weak) return fault('weak-algorithm', certificate);
     if (depth > 0) {
-      const problem = whyNotIssuer(certificate, path, depth, demand.usage);
+      const problem = issuerProblem(certificate, path, depth, demand.usage);
       if (problem) return fault(problem, certificate);
     }
   }
@@ -66,7 +66,7 @@ export function allowsUsage(leaf: X509Certificate, usage: PathUsage): boolean {
   return usage === 'time-stamp' ? allowsTimeStamps(leaf) : allowsMailUsage(leaf, usage);
 }
 
-function whyNotIssuer(
+function issuerProblem(
   issuer: X509Certificate,
   path: readonly X509Certificate[],
   depth: number,

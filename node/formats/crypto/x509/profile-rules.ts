@@ -28,7 +28,7 @@ const KEY_ALGORITHMS: readonly string[] = [
 export const exchangeBit = (key: KeyObject | null): KeyUsageBit =>
   /^(rsa|ml-kem)/.test(key?.asymmetricKeyType ?? '') ? 'keyEncipherment' : 'keyAgreement';
 
-export function commonBreaches(certificate: X509Certificate): string[] {
+export function commonViolations(certificate: X509Certificate): string[] {
   const { serialOctets } = certificate;
   const bytes = serialOctets[0] === 0 ? serialOctets.length - 1 : serialOctets.length;
   return violated([

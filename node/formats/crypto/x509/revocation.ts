@@ -13,7 +13,7 @@ export interface Revocation {
  * Whether a signature counts that was proven to exist at this time: the revocation must be later (RFC 3161 appendix B). Of a
  * stolen key nobody knows since when it was in other hands, so that no signature of it counts.
  */
-export function leavesUntouched(
+export function isSignatureUnaffected(
   { atMs, reason, invalidFromMs = atMs }: Revocation,
   signedAtMs: number,
 ): boolean {

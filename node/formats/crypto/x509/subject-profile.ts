@@ -65,7 +65,7 @@ const CHARACTERS_MAX: Readonly<Record<string, number>> = {
   [OID.emailAddress]: 255,
 };
 
-export function breachesOfSubject(certificate: X509Certificate, kind: SubjectKind): string[] {
+export function subjectViolations(certificate: X509Certificate, kind: SubjectKind): string[] {
   const { subject } = certificate;
   const attributes = subject.relative.flat();
   const addresses = addressesOf(certificate);

@@ -170,9 +170,9 @@ function symbolFontIn(
   { style, face }: Readonly<Record<string, string>>,
   parent: SymbolFont | null,
 ): SymbolFont | null {
-  const said = /(?:^|;)\s*font(?:-family)?\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
-  if (said === undefined) return parent;
-  return symbolFontOf(said.replace(/^.*\d(?:p[tx]|em|%)(?:\/\S+)?\s+/i, ''));
+  const declared = /(?:^|;)\s*font(?:-family)?\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
+  if (declared === undefined) return parent;
+  return symbolFontOf(declared.replace(/^.*\d(?:p[tx]|em|%)(?:\/\S+)?\s+/i, ''));
 }
 
 /** A picture whose two sides are given keeps their ratio when the page is too narrow or too low for it. */

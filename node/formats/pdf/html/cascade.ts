@@ -362,9 +362,9 @@ function declareSide(style: Mutable<ComputedStyle>, text: TextStyle, key: string
   const sides = side === undefined ? (['top', 'right', 'bottom', 'left'] as const) : [side];
   const values = detail === undefined || side !== undefined ? [value] : value.split(/\s+(?![^(]*\))/);
   const border = { ...style.border };
-  sides.forEach((one, i) => {
+  sides.forEach((item, i) => {
     const own = values[i] ?? values[i - 2] ?? values[0]!;
-    border[one] = detail === undefined ? edgeOf(own, text) : changedEdge(border[one], detail, own, text);
+    border[item] = detail === undefined ? edgeOf(own, text) : changedEdge(border[item], detail, own, text);
   });
   style.border = border;
 }

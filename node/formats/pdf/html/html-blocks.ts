@@ -289,12 +289,12 @@ class HtmlWalk {
     const own = boxStyleOf(style);
     const { left, right } = own.border;
     const isDrawn = left !== null || right !== null || own.background !== null;
-    const look = isDrawn
+    const bodyStyle = isDrawn
       ? { ...own, margin: { ...own.margin, top: 0, bottom: 0 } }
       : style.direction === 'rtl'
         ? mirrored(QUOTE_BOX)
         : QUOTE_BOX;
-    return spaced(style, PARAGRAPH_GAP, [{ kind: 'box', tag: 'BlockQuote', style: look, children }]);
+    return spaced(style, PARAGRAPH_GAP, [{ kind: 'box', tag: 'BlockQuote', style: bodyStyle, children }]);
   }
 
   #list(element: HtmlElement, style: ComputedStyle): Block {

@@ -22,8 +22,8 @@ export function spaced({ margin }: ComputedStyle, usual: number, blocks: readonl
 /** Only what is seen needs a box; without one, gaps of children and neighbours meet. */
 export function boxed(style: ComputedStyle, tag: 'Div' | null, children: Block[]): Block[] {
   const own: BoxStyle = boxStyleOf(style);
-  const look = { ...own, margin: { ...own.margin, top: 0, bottom: 0 } };
-  const { border, padding, margin } = look;
+  const bodyStyle = { ...own, margin: { ...own.margin, top: 0, bottom: 0 } };
+  const { border, padding, margin } = bodyStyle;
   const isSeen =
     own.background !== null ||
     [border.top, border.right, border.bottom, border.left].some((edge) => edge !== null) ||
@@ -32,7 +32,7 @@ export function boxed(style: ComputedStyle, tag: 'Div' | null, children: Block[]
     ) ||
     own.width !== null;
   if (!isSeen || (children.length === 0 && own.background === null)) return children;
-  return [{ kind: 'box', tag, style: look, children }];
+  return [{ kind: 'box', tag, style: bodyStyle, children }];
 }
 
 export function blockOf(

@@ -3,7 +3,7 @@
  */
 
 import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/text/model.ts';
-import type { TypefaceShelf } from '#node/formats/pdf/text/typeface.ts';
+import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { boxed, fitted, innerMargin, resolvedWidth } from './box.ts';
 import type { Painter } from './painter.ts';
@@ -18,9 +18,9 @@ interface Context extends LayoutContext {
   readonly measured: WeakMap<Block, Extent>;
 }
 
-export function layoutContext(shelf: TypefaceShelf, pageHeight: number): LayoutContext {
+export function layoutContext(typefaces: TypefaceCache, pageHeight: number): LayoutContext {
   const context: Context = {
-    shelf,
+    typefaces,
     pageHeight,
     prepared: new WeakMap(),
     measured: new WeakMap(),
@@ -77,7 +77,7 @@ function blockStrips(
 function preparedOf(paragraph: Paragraph, context: Context): PreparedParagraph {
   let prepared = context.prepared.get(paragraph);
   if (prepared === undefined) {
-    prepared = prepareParagraph(paragraph, context.shelf);
+    prepared = prepareParagraph(paragraph, context.typefaces);
     context.prepared.set(paragraph, prepared);
   }
   return prepared;
@@ -90,7 +90,7 @@ function paragraphStrips(
   context: Context,
 ): Strip[] {
   const prepared = preparedOf(paragraph, context);
-  const lines = fillLines(prepared, width, context.shelf);
+  const lines = fillLines(prepared, width, context.typefaces);
   if (lines.length === 0) return [];
   const node = parent.add(paragraph.tag);
   const isHeading = /^H\d$/.test(paragraph.tag);
@@ -187,18 +187,18 @@ const LIST_WIDTH_MIN = 80;
 
 function listStrips(list: List, width: number, parent: StructureNode, context: Context): Strip[] {
   const listNode = parent.add('L');
-  const isRight = list.direction === 'rtl';
+  const isValid = list.direction === 'rtl';
   const indent = width - list.indent < LIST_WIDTH_MIN ? 0 : list.indent;
   return list.items.flatMap(({ marker, children }) => {
     const item = listNode.add('LI');
     const label = item.add('Lbl');
-    const [markerLine] = fillLines(preparedOf(marker, context), list.indent * 4, context.shelf);
+    const [markerLine] = fillLines(preparedOf(marker, context), list.indent * 4, context.typefaces);
     const strips = stripsOf(children, width - indent, item.add('LBody'), context);
     if (strips.length === 0) strips.push(gapStrip(markerLine?.height ?? 0));
     return strips.map((strip, i): Strip => {
-      const moved = shifted(strip, isRight ? 0 : indent, null);
+      const moved = shifted(strip, isValid ? 0 : indent, null);
       if (i > 0 || markerLine === undefined) return moved;
-      const dx = isRight ? width - indent + 5 : indent - 5 - markerLine.width;
+      const dx = isValid ? width - indent + 5 : indent - 5 - markerLine.width;
       return {
         ...moved,
         isGap: false,

@@ -7,7 +7,7 @@ import bidiModule, { type Bidi } from 'bidi-js';
 import { stretchesOf } from '#node/formats/pdf/text/break-text.ts';
 import type { Inline, Paragraph, TextStyle } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, shapeText } from '#node/formats/pdf/text/shape-text.ts';
-import type { TypefaceShelf } from '#node/formats/pdf/text/typeface.ts';
+import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 
 type ImageInline = Extract<Inline, { kind: 'image' }>;
 export type Part = GlyphRun | (ImageInline & { readonly level: number });
@@ -56,7 +56,7 @@ const bidiFactory = bidiModule as unknown as () => Bidi;
 let bidi: Bidi | null = null;
 let graphemes: Intl.Segmenter | null = null;
 
-export function prepareParagraph(paragraph: Paragraph, shelf: TypefaceShelf): PreparedParagraph {
+export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache): PreparedParagraph {
   const { inlines } = paragraph;
   const text = inlines.map((inline) => (inline.kind === 'text' ? inline.text : IMAGE)).join('');
   const starts: number[] = [];
@@ -66,7 +66,7 @@ export function prepareParagraph(paragraph: Paragraph, shelf: TypefaceShelf): Pr
     at += inline.kind === 'text' ? inline.text.length : 1;
   }
   const { levels, rightToLeft } = levelsOf(text, paragraph);
-  const cutter = new Cutter(inlines, starts, text, levels, rightToLeft ? 1 : 0, shelf);
+  const cutter = new Cutter(inlines, starts, text, levels, rightToLeft ? 1 : 0, typefaces);
   const words: Word[] = [];
   let minWidth = 0;
   let lineWidth = 0;
@@ -102,7 +102,7 @@ class Cutter {
   readonly #text: string;
   readonly #levels: Uint8Array | null;
   readonly #base: number;
-  readonly #shelf: TypefaceShelf;
+  readonly #typefaces: TypefaceCache;
   #inline = 0;
 
   constructor(
@@ -111,14 +111,14 @@ class Cutter {
     text: string,
     levels: Uint8Array | null,
     base: number,
-    shelf: TypefaceShelf,
+    typefaces: TypefaceCache,
   ) {
     this.#inlines = inlines;
     this.#starts = starts;
     this.#text = text;
     this.#levels = levels;
     this.#base = base;
-    this.#shelf = shelf;
+    this.#typefaces = typefaces;
   }
 
   /** Stretches are asked for in order. */
@@ -134,7 +134,7 @@ class Cutter {
         for (let i = at + 1; i < to; i += 1) if (this.#levels[i] !== level) to = i;
       }
       if (inline.kind === 'image') parts.push({ ...inline, level });
-      else parts.push(...shapeText(this.#shelf, this.#text.slice(at, to), inline.style, level));
+      else parts.push(...shapeText(this.#typefaces, this.#text.slice(at, to), inline.style, level));
       at = to;
     }
     return parts;
@@ -151,7 +151,7 @@ const narrowest = (parts: readonly Part[]): number =>
 const widthOf = (parts: readonly Part[]): number => parts.reduce((sum, part) => sum + part.width, 0);
 
 /** Lines at most `width` wide; a word or image that is wider is broken or made smaller. */
-export function fillLines(prepared: PreparedParagraph, width: number, shelf: TypefaceShelf): Line[] {
+export function fillLines(prepared: PreparedParagraph, width: number, typefaces: TypefaceCache): Line[] {
   const lines: Line[] = [];
   let open: Part[] = [];
   let openWidth = 0;
@@ -167,7 +167,7 @@ export function fillLines(prepared: PreparedParagraph, width: number, shelf: Typ
   for (const word of prepared.words) {
     if (open.length > 0 && openWidth + spacesWidth + word.width > width + 0.01) endLine();
     let pieces: readonly (readonly Part[])[] = [word.parts];
-    if (word.width > width + 0.01) pieces = brokenToFit(word.parts, width, shelf);
+    if (word.width > width + 0.01) pieces = brokenToFit(word.parts, width, typefaces);
     pieces.forEach((piece, i) => {
       if (i > 0) endLine();
       if (open.length > 0 || spaces.length > 0) open.push(...spaces);
@@ -185,7 +185,7 @@ export function fillLines(prepared: PreparedParagraph, width: number, shelf: Typ
 }
 
 /** A long address or a wide image, in pieces that fit. */
-function brokenToFit(parts: readonly Part[], width: number, shelf: TypefaceShelf): Part[][] {
+function brokenToFit(parts: readonly Part[], width: number, typefaces: TypefaceCache): Part[][] {
   const pieces: Part[][] = [[]];
   let room = width;
   const put = (part: Part) => {
@@ -201,7 +201,7 @@ function brokenToFit(parts: readonly Part[], width: number, shelf: TypefaceShelf
       const scale = Math.min(1, width / part.width);
       put({ ...part, width: part.width * scale, height: part.height * scale });
     } else if (part.width <= room) put(part);
-    else for (const piece of graphemesThatFit(part, room, width, shelf)) put(piece);
+    else for (const piece of graphemesThatFit(part, room, width, typefaces)) put(piece);
   }
   return pieces;
 }
@@ -210,13 +210,13 @@ function* graphemesThatFit(
   run: GlyphRun,
   room: number,
   width: number,
-  shelf: TypefaceShelf,
+  typefaces: TypefaceCache,
 ): Generator<GlyphRun> {
   graphemes ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
   let left = room;
   let text = '';
   let textWidth = 0;
-  const shapeAll = (piece: string) => shapeText(shelf, piece, run.style, run.level);
+  const shapeAll = (piece: string) => shapeText(typefaces, piece, run.style, run.level);
   for (const { segment } of graphemes.segment(run.meant)) {
     const segmentWidth = widthOf(shapeAll(segment));
     if (text !== '' && textWidth + segmentWidth > left) {

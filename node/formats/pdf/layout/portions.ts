@@ -144,7 +144,7 @@ function charsOf(block: Block): number {
 function countOf(block: Block): number {
   switch (block.kind) {
     case 'paragraph':
-      return block.inlines.reduce((sum, one) => sum + (one.kind === 'text' ? one.text.length : 1), 0);
+      return block.inlines.reduce((sum, item) => sum + (item.kind === 'text' ? item.text.length : 1), 0);
     case 'box':
       return charsIn(block.children);
     case 'list':

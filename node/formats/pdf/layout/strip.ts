@@ -3,7 +3,7 @@
  */
 
 import type { Block } from '#node/formats/pdf/text/model.ts';
-import type { TypefaceShelf } from '#node/formats/pdf/text/typeface.ts';
+import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import type { Painter } from './painter.ts';
 
@@ -48,7 +48,7 @@ export interface Extent {
 }
 
 export interface LayoutContext {
-  readonly shelf: TypefaceShelf;
+  readonly typefaces: TypefaceCache;
   /** The tallest strip a page has room for. */
   readonly pageHeight: number;
   /** Strips of blocks one below the other, tagged below the node. */

@@ -204,7 +204,7 @@ function layRows(
     lefts.push(x);
     x += width + table.spacing;
   }
-  const isRight = table.direction === 'rtl';
+  const isValid = table.direction === 'rtl';
   return grid.rows.map((cells, row) => {
     const rowNode = table.isData ? node.add('TR') : node;
     return cells.map((placed): LaidCell => {
@@ -219,11 +219,11 @@ function layRows(
       const inner = isSqueezed ? fitted(cell.style, width) : cell.style;
       return {
         placed,
-        x: isRight ? x - left - width : left,
+        x: isValid ? x - left - width : left,
         width,
         strips: context.layOut(cell.children, Math.max(8, width - innerMargin(inner)), cellNode),
         inner,
-        style: table.spacing === 0 ? withoutDoubledEdges(inner, column, row, isRight) : inner,
+        style: table.spacing === 0 ? withoutDoubledEdges(inner, column, row, isValid) : inner,
         background: cell.style.background ?? table.rows[row]!.background,
       };
     });
@@ -231,12 +231,12 @@ function layRows(
 }
 
 /** Where cells touch, one line between them is enough. */
-function withoutDoubledEdges(style: BoxStyle, column: number, row: number, isRight: boolean): BoxStyle {
+function withoutDoubledEdges(style: BoxStyle, column: number, row: number, isValid: boolean): BoxStyle {
   const { border } = style;
   const top = row > 0 && border.bottom !== null ? null : border.top;
   const hasNeighbour = column > 0 && border.left !== null && border.right !== null;
   if (!hasNeighbour) return { ...style, border: { ...border, top } };
-  return { ...style, border: isRight ? { ...border, top, right: null } : { ...border, top, left: null } };
+  return { ...style, border: isValid ? { ...border, top, right: null } : { ...border, top, left: null } };
 }
 
 /** Rows that belong together because a cell reaches over them; most often one. */

@@ -21,7 +21,7 @@ import { PAGE_FORMATS } from '#node/formats/pdf/page-formats.ts';
 import { coverPage, footPages, lastPage, type OwnPages } from '#node/formats/pdf/template-pages.ts';
 import type { Colour } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
-import { TypefaceShelf } from '#node/formats/pdf/text/typeface.ts';
+import { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { Bookmark } from '#node/formats/pdf/write/outline.ts';
 import { StructureNode } from '#node/formats/pdf/write/structure.ts';
 
@@ -155,7 +155,7 @@ export type TemplatePreview =
 const PARTNER = 'partner@example.net';
 /** In the form of the real ones. */
 const SAMPLE_PASSWORD = 'xxxx-xxxx-xxxx-xxxx';
-const shelf = new TypefaceShelf();
+const typefaces = new TypefaceCache();
 
 export function templatePreview(given: PreviewRequest, nowMs: number): TemplatePreview {
   const request = { ...given, domain: given.domain === DEFAULT_TEMPLATE ? 'example.org' : given.domain };
@@ -210,7 +210,7 @@ function pictureOf(
   });
   const pages: OwnPages = {
     document: { flow, structure: new StructureNode('Document'), bookmarks: [] as Bookmark[], link: () => {} },
-    context: layoutContext(shelf, roomHeight(format)),
+    context: layoutContext(typefaces, roomHeight(format)),
     format,
     template,
     labels,

@@ -2,7 +2,7 @@
  * Text to runs of glyphs: one typeface, one style, one direction each.
  */
 import type { TextStyle } from './model.ts';
-import type { Shaped, Typeface, TypefaceShelf } from './typeface.ts';
+import type { Shaped, Typeface, TypefaceCache } from './typeface.ts';
 
 export interface GlyphRun {
   readonly kind: 'glyphs';
@@ -28,7 +28,12 @@ const EMOJI_STYLE = '\ufe0f';
 const UNKNOWN = 0xfffd;
 
 /** `text` has one style and one level; line ends are not in it. */
-export function shapeText(shelf: TypefaceShelf, text: string, style: TextStyle, level: number): GlyphRun[] {
+export function shapeText(
+  typefaces: TypefaceCache,
+  text: string,
+  style: TextStyle,
+  level: number,
+): GlyphRun[] {
   const runs: GlyphRun[] = [];
   let face: Typeface | null = null;
   let drawn = '';
@@ -52,9 +57,9 @@ export function shapeText(shelf: TypefaceShelf, text: string, style: TextStyle, 
     }
     const asEmoji = codePoint > 0xa8 && (text[i] === EMOJI_STYLE || EMOJI.test(c));
     const plain = codePoint === 9 || codePoint === 0xa0 ? ' ' : c;
-    let next = shelf.faceFor(plain.codePointAt(0)!, style, asEmoji);
+    let next = typefaces.faceFor(plain.codePointAt(0)!, style, asEmoji);
     const isKnown = next !== null;
-    next ??= shelf.faceFor(UNKNOWN, style, false);
+    next ??= typefaces.faceFor(UNKNOWN, style, false);
     if (next !== face) end();
     face = next;
     drawn += isKnown ? plain : String.fromCodePoint(UNKNOWN);

@@ -207,7 +207,7 @@ export class Typeface {
 }
 
 /** Typefaces by slice and style; a worker's, for its whole life. */
-export class TypefaceShelf {
+export class TypefaceCache {
   readonly #faces = new Map<string, Typeface>();
   /** By code point, one map for each of the sixteen combinations of style. */
   readonly #chosen = Array.from({ length: 16 }, () => new Map<number, Typeface | null>());

@@ -11,7 +11,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { type CloudFile, type CloudWay, wayDigest } from '#node/storage/queue/cloud-file.ts';
+import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queue/cloud-file.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -71,14 +71,14 @@ function peerOf({ name, settings, words, certificate, returns }: NamedCloudServe
     unverified,
     proofs,
     mailboxHost: returns ? { host, port } : null,
-    way: wayDigest(settings, certificate?.certificate),
+    way: routeDigest(settings, certificate?.certificate),
   };
 }
 
 async function wayOf(
   { name, settings, words, certificate, returns }: NamedCloudServer,
   keys: Pick<KeysPort, 'openToken'>,
-): Promise<CloudWay> {
+): Promise<CloudRoute> {
   const { domains, host, relayHost, port, user } = settings;
   const open = (token: string): Promise<string> => openSecret(keys, token);
   const wordsFor = (known: CloudWords | undefined): Promise<string[]> =>

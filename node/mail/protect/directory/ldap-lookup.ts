@@ -5,7 +5,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
-import { attributeName, DIRECTORY_ATTRIBUTES, usualAttribute } from '#domain/users/attribute-names.ts';
+import { attributeName, DIRECTORY_ATTRIBUTES, standardAttribute } from '#domain/users/attribute-names.ts';
 import { addressesIn, commonName, oneLine, valuesIn } from '#domain/users/cell-values.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
@@ -133,7 +133,7 @@ function attributesOf(entry: DirectoryEntry, columns: readonly string[]): Person
   const found = new Map<string, string[]>();
   for (const title of Object.keys(entry.attributes)) {
     const column = columns.find((one) => one.toLowerCase() === title);
-    if (column === undefined && usualAttribute(title) === null) continue;
+    if (column === undefined && standardAttribute(title) === null) continue;
     const name = attributeName(column ?? title);
     const values = textsOf(entry, title).flatMap(valuesIn);
     if (values.length > 0) found.set(name, [...new Set([...(found.get(name) ?? []), ...values])]);

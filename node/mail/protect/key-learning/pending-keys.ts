@@ -1,7 +1,7 @@
 /** Whether keys and certificates that came with a mail are in the store; what is being recorded now is waited for. */
 
 import { setTimeout as wait } from 'node:timers/promises';
-import { isNews } from '#domain/pki/certificates/certificate.ts';
+import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -24,7 +24,7 @@ interface KeptPorts {
 
 export function keptKeys({ models, feed, ledger, keeping }: KeptPorts) {
   const isKept = (id: string): boolean =>
-    !isNews(models.certificates.get(id)) ||
+    !isNewCertificate(models.certificates.get(id)) ||
     models.partnerKeys.get(id) !== null ||
     models.authorities.anchor(id) !== null;
   return async (ids: readonly string[]): Promise<boolean> => {

@@ -6,12 +6,12 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { type CertificateCommand, isNews } from '#domain/pki/certificates/certificate.ts';
+import { type CertificateCommand, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { Announced } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
@@ -19,7 +19,7 @@ import type { Learn } from './learn-capabilities.ts';
 import { cameWith, type Keeping } from './pending-keys.ts';
 
 interface KeepPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
-  readonly judge: Pick<CertificateJudge, 'pathToEncrypt'>;
+  readonly judge: Pick<CertificateValidator, 'pathToEncrypt'>;
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
   readonly keeping: Keeping;
@@ -34,7 +34,7 @@ export function certificateKeeper(ports: KeepPorts): Learn {
     const reason = cameWith(mail, isAttached ? 'attached to the mail' : 'with the signed mail');
     // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
     if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;
-    const isNew = ({ sha256 }: X509Certificate): boolean => isNews(models.certificates.get(sha256));
+    const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
     // The anchor at the end is here already; the leaf comes last, so that it is never without its path.
     const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
     for (const certificate of withoutAnchor.filter(isNew).reverse()) {
@@ -49,8 +49,8 @@ export function certificateKeeper(ports: KeepPorts): Learn {
     const { address, forAnswers } = announced;
     // People of ours have certificates of ours: a valid signature of theirs from outside is a mail that came back.
     if (forAnswers === null || models.people.domainOf(address) !== null) return;
-    const { sha256 } = rememberedCertificate(forAnswers.certificate);
-    if (keeping.has(sha256) || !isNews(models.certificates.get(sha256))) return;
+    const { sha256 } = cachedCertificate(forAnswers.certificate);
+    if (keeping.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
     const kept = keep(announced)
       .catch((error: Error) =>
         log.warn({ error: error.message, address }, 'certificate of a signed mail not kept'),

@@ -7,20 +7,24 @@
  */
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { certificateDecider, certificateStream, isNews } from '#domain/pki/certificates/certificate.ts';
+import {
+  certificateDecider,
+  certificateStream,
+  isNewCertificate,
+} from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import type { CertificateJudge } from '#node/pki/validation/port.ts';
-import { type CommandMeta, execute, isLogAway } from '#node/storage/ledger/execute.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import { type CommandMeta, execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 
 export interface KeepFoundPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
-  readonly judge: Pick<CertificateJudge, 'pathToEncrypt'>;
+  readonly judge: Pick<CertificateValidator, 'pathToEncrypt'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
 }
 
@@ -57,7 +61,7 @@ async function keep(ports: KeepFoundPorts, found: FoundKeys): Promise<void> {
     for (const key of found.openPgp) await keepOpenPgp(ports, found, key, source, meta);
     await catchUp(ports);
   } catch (error) {
-    if (!isLogAway(error)) throw error;
+    if (!isLogUnavailable(error)) throw error;
     const message = `a key of ${found.address} was found, and the log takes no changes now`;
     throw Object.assign(new Error(message), { code: 'unavailable' });
   }
@@ -71,7 +75,7 @@ async function keepCertificate(
   meta: CommandMeta,
 ): Promise<void> {
   const { models, judge } = ports;
-  const leaf = rememberedCertificate(der);
+  const leaf = cachedCertificate(der);
   const facts = factsOfCertificate(leaf, null);
   const isTheirs = facts.addresses.some((one) => addressKey(one) === addressKey(address));
   if (!isTheirs || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
@@ -83,7 +87,7 @@ async function keepCertificate(
   // While its CA cannot be reached it is kept without a path: messages wait, and each attempt validates it again.
   if (!isGood && !isVouchedFor && !isIssuerUnavailable) return;
   const wanted = isGood && path.length > 1 ? path.slice(0, -1) : [leaf]; // The anchor at the end is here already.
-  const isNew = ({ sha256 }: X509Certificate): boolean => isNews(models.certificates.get(sha256));
+  const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
   // The leaf comes last, so that it is never without its path.
   for (const certificate of wanted.filter(isNew).reverse()) {
     const its = factsOfCertificate(certificate, null);

@@ -2,20 +2,21 @@
  * Tells the postmaster by mail what ends soon: what the gateway cannot renew by itself, and partners' certificates that no
  * other one follows; then the owners. Recorded first, so that of several gateways one sends it, once.
  */
+
 import { existsSync } from 'node:fs';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { ENDING_NOTICE_STREAM, endingNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
+import { EXPIRY_NOTICE_STREAM, expiryNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
 import {
   OWNER_NOTICE_STREAM,
   OWNER_STAGES,
-  type OwnerThing,
+  type OwnerItem,
   ownerNoticeDecider,
 } from '#domain/pki/certificates/owner-notice.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
-import { type EndingParts, type EndingRow, endingsOf, needingYou } from '#node/pki/ca/expiries.ts';
+import { type EndingRow, type ExpiryDeps, listExpiries, needingAction } from '#node/pki/ca/expiries.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -26,7 +27,7 @@ const POLL_MS = 3_600_000;
 const PARTNER_MS = 14 * 86_400_000; // Time to ask for a new one; a partner who writes has sent it by then.
 const SHOWN_MAX = 200; // A mail, not a list of all partners: the page has that.
 
-interface NoticePorts extends EndingParts {
+interface NoticePorts extends ExpiryDeps {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'status'>;
   readonly nowMs: () => number;
 }
@@ -48,8 +49,8 @@ async function tellEndings(ports: NoticePorts): Promise<void> {
   const nowMs = ports.nowMs();
   const to = postmasterOf(ports);
   if (to === null) return;
-  const rows = endingsOf(ports, nowMs, nowMs + PARTNER_MS).filter(({ endsAtMs }) => endsAtMs > nowMs);
-  const yours = needingYou(rows, nowMs);
+  const rows = listExpiries(ports, nowMs, nowMs + PARTNER_MS).filter(({ endsAtMs }) => endsAtMs > nowMs);
+  const yours = needingAction(rows, nowMs);
   const partners = rows.filter(({ what }) => what.startsWith('partner-'));
   const things = [...yours, ...partners].map((row) => ({ thing: nameOf(row), endsAt: row.endsAtMs }));
   const command = { type: 'TellEndings' as const, things, at: nowMs };
@@ -59,7 +60,7 @@ async function tellEndings(ports: NoticePorts): Promise<void> {
     reason: 'it ends soon',
     atMs: nowMs,
   };
-  const done = await execute(ledger, endingNoticeDecider, ENDING_NOTICE_STREAM, command, meta);
+  const done = await execute(ledger, expiryNoticeDecider, EXPIRY_NOTICE_STREAM, command, meta);
   const told = done.kind === 'done' ? done.events.flatMap((event) => event.things) : [];
   if (told.length === 0) return;
   const fresh = new Set(told.map(({ thing }) => thing));
@@ -102,7 +103,7 @@ function postmasterOf({ settings, models }: NoticePorts): string | null {
   return homes[0] === undefined ? null : `postmaster@${homes[0]}`;
 }
 
-interface OwnerPorts extends EndingParts {
+interface OwnerPorts extends ExpiryDeps {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly nowMs: () => number;
 }
@@ -115,7 +116,7 @@ async function tellOwners(ports: OwnerPorts): Promise<void> {
   const { models, settings, ledger } = ports;
   const at = ports.nowMs();
   // Also those that are known without their private key, which is on a smart card.
-  const things = endingsOf(ports, at, at + OWNER_STAGES[0] * DAY_MS)
+  const things = listExpiries(ports, at, at + OWNER_STAGES[0] * DAY_MS)
     .filter((row) => isOwners(row, models))
     .flatMap((row) => thingOf(row, at));
   if (things.length === 0) return;
@@ -158,13 +159,13 @@ function isOwners({ what, id, name }: EndingRow, { people, ownKeys, externalIssu
 }
 
 /** In the last stage that has begun; none before the first, or when it is over. */
-function thingOf({ id, name, endsAtMs }: EndingRow, atMs: number): OwnerThing[] {
+function thingOf({ id, name, endsAtMs }: EndingRow, atMs: number): OwnerItem[] {
   const days = OWNER_STAGES.findLast((stage) => endsAtMs < atMs + stage * DAY_MS);
   if (id === null || days === undefined || endsAtMs <= atMs) return [];
   return [{ owner: name, thing: id, endsAt: endsAtMs, days }];
 }
 
-function mailTo(owner: string, things: readonly OwnerThing[], { people }: ReadModels): EndingMail {
+function mailTo(owner: string, things: readonly OwnerItem[], { people }: ReadModels): EndingMail {
   const t = noticeTexts(people.domainOf(owner)?.settings.language ?? 'en');
   const lines = things.map(({ thing, endsAt }) => {
     const [kind = '', fingerprint = ''] = thing.split('/');

@@ -1,6 +1,7 @@
 /** A mail of the gateway about what ends soon, to somebody inside. */
+
 import { reportDomain } from '#domain/mail/report-domain.ts';
-import type { EndingParts } from '#node/pki/ca/expiries.ts';
+import type { ExpiryDeps } from '#node/pki/ca/expiries.ts';
 import { noticePieces, ownMails } from './system-mail.ts';
 
 export interface EndingMail {
@@ -10,7 +11,7 @@ export interface EndingMail {
 }
 
 export async function sendEndingMail(
-  { settings, layout, models, nowMs }: EndingParts & { readonly nowMs: () => number },
+  { settings, layout, models, nowMs }: ExpiryDeps & { readonly nowMs: () => number },
   { to, subject, lines }: EndingMail,
 ): Promise<void> {
   const atMs = nowMs();

@@ -8,6 +8,7 @@
  * Errors: `record` rejects with what is neither a refusal nor a log without changes. Beyond FACTS_MAX a fact is not kept
  *         and `full` is answered: what partners announce, they announce again.
  */
+
 import { z } from 'zod';
 import { type PdfPairCommand, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import {
@@ -36,7 +37,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
-import { execute, isLogAway } from '#node/storage/ledger/execute.ts';
+import { execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const FACTS_MAX = 10_000; // Some megabytes; a day without a majority in a large house.
@@ -88,7 +89,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
         done += 1;
       }
     } catch (error) {
-      if (!isLogAway(error)) throw error;
+      if (!isLogUnavailable(error)) throw error;
     }
     if (done === 0) return;
     const rewritten = adding.then(async () => {
@@ -111,7 +112,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
         await recordFact(ledger, fact);
         return 'recorded';
       } catch (error) {
-        if (!isLogAway(error)) throw error;
+        if (!isLogUnavailable(error)) throw error;
         return keep(fact);
       }
     },

@@ -4,6 +4,7 @@
  * A known pair is answered from the read models: it goes on when the log takes no events. Ids come from the spool id,
  * so a mail that is processed again finds its own.
  */
+
 import type { Language } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
@@ -18,7 +19,7 @@ import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-p
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { type CommandMeta, execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
@@ -74,7 +75,7 @@ export function pdfPasswords(ports: PdfPasswordPorts): AnswerPdfPassword {
         online: onlineFor(models, question, reply?.untilMs ?? null),
       };
     } catch (error) {
-      if (!takesNoChanges(error)) throw error;
+      if (!isLogReadOnly(error)) throw error;
       return { kind: 'waits', ...languages, stated: null, why: 'quorum', untilMs: 0, invitationLink: null };
     }
   };

@@ -17,7 +17,7 @@ import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { invitationMail } from '#node/mail/protect/pipeline/notify/pdf-invitations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
-import { type CommandMeta, execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import type { OpenInvitation } from '#projections/pdf.ts';
 import { catchUp } from '../context/context.ts';
 import { type FinishOwnMail, noticePieces, ownMails, type WriteOwnMail } from '../notices/system-mail.ts';
@@ -46,7 +46,7 @@ export function pdfMailings(ports: MailingPorts): PdfMailings {
       );
       const asked = [...pdf.pairs()].filter(({ noticeAsked }) => noticeAsked !== null);
       const notices = asked.map((pair) => () => tellAgain(ports, pair, write));
-      await runAll([...invitations, ...notices], takesNoChanges);
+      await runAll([...invitations, ...notices], isLogReadOnly);
     },
   };
 }

@@ -5,38 +5,24 @@
  * be expected is a value; what needs an event first (a sign-in, another password) is answered with `unavailable` while the
  * log takes none, and nothing has happened. An answer is taken all the same.
  */
-import { randomUUID } from 'node:crypto';
-import { foldStream } from '#domain/kernel/decider.ts';
-import type { Language } from '#domain/kernel/language.ts';
-import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
-import { chosenSince } from '#domain/partners/pdf/reply-passwords.ts';
-import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
-import type { Branding } from '#node/partners/page-kit/branding.ts';
-import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
-import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';
+import { accountOfCode, checkCode, sendCode, type SecondFactorDeps } from './second-factor.ts';
 import { addressLockedUntil, logIn, recordAddress } from '#node/partners/pdf-passwords/pair-login.ts';
+import { brandingOfDomain, type Branding } from '#node/partners/page-kit/branding.ts';
+import { chosenSince } from '#domain/partners/pdf/reply-passwords.ts';
+import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { endSession, messageKeyOf, newSession, sealSession, sessionName, type PortalSession, validSession } from './portal-session.ts';
+import { errorCode, execute, isLogUnavailable, type CommandMeta } from '#node/storage/ledger/execute.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { openLink, type OpenedLink } from '#node/partners/pdf-passwords/link-token.ts';
+import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
+import { randomUUID } from 'node:crypto';
 import { readPair, registerPartner, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import type {
-  LinkState,
-  PasswordResult,
-  PortalBackend,
-  SessionView,
-} from '#node/partners/portal/backend/port.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type CommandMeta, errorCode, execute, isLogAway } from '#node/storage/ledger/execute.ts';
-import type { ReadModels } from '#projections/read-models.ts';
-import {
-  endSession,
-  messageKeyOf,
-  newSession,
-  type PortalSession,
-  sealSession,
-  sessionName,
-  validSession,
-} from './portal-session.ts';
-import { accountOfCode, checkCode, type SecondFactorDeps, sendCode } from './second-factor.ts';
-import type { SubmitReply } from './submit-reply.ts';
+import { type KeysPort } from '#node/pki/keys/port.ts';
+import { type Language } from '#domain/kernel/language.ts';
+import { type LinkState, type PasswordResult, type PortalBackend, type SessionView } from '#node/partners/portal/backend/port.ts';
+import { type Outbox } from '#node/mail/protect/outbox/outbox.ts';
+import { type ReadModels } from '#projections/read-models.ts';
+import { type SubmitReply } from './submit-reply.ts';
 
 export interface BackendDeps extends SecondFactorDeps {
   readonly models: ReadModels;
@@ -228,7 +214,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
 
 /** Of the log, of the `keys` process, of the disk, of the gateways that take a second copy. */
 const isUnavailable = (error: unknown): boolean =>
-  isLogAway(error) || ['unavailable', 'spool-full', 'not-copied'].includes(errorCode(error) ?? '');
+  isLogUnavailable(error) || ['unavailable', 'spool-full', 'not-copied'].includes(errorCode(error) ?? '');
 
 async function orUnavailable<T>(run: () => Promise<T>): Promise<T | { readonly kind: 'unavailable' }> {
   try {

@@ -7,7 +7,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { type HoldReason, holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { BEING_RETURNED, type ReleaseWish, sealedOf } from '#node/storage/spool/hold-folder.ts';
+import { BEING_RETURNED, type ReleaseRequest, sealedOf } from '#node/storage/spool/hold-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { withSealedFile } from '../context/context.ts';
 
@@ -15,7 +15,7 @@ export async function writeWish(
   layout: Layout,
   keys: Pick<KeysPort, 'openSealedKey'>,
   holdId: string,
-  wish: ReleaseWish,
+  wish: ReleaseRequest,
 ): Promise<void> {
   return withSealedFile(sealedOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
     const { octets } = file;
@@ -28,7 +28,7 @@ export async function writeWish(
 /** The last wish counts: a mail that was to be returned is not, once somebody wants it to be processed. */
 function asWished(
   { sendBack: _, ...header }: SpoolHeader,
-  { pastRule, sendBack }: ReleaseWish,
+  { pastRule, sendBack }: ReleaseRequest,
 ): { header: SpoolHeader; why: HoldReason } {
   if (sendBack) return { header: { ...header, sendBack }, why: { reason: BEING_RETURNED, waitsFor: [] } };
   if (pastRule === null) return { header, why: { reason: 'being released', waitsFor: [] } };

@@ -13,15 +13,15 @@ import { PERSON_UNKNOWN } from '#domain/policy/plan-in-doubt.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
-  askedReleases,
   BEING_RETURNED,
   cancelRelease,
   type HeldMail,
   heldMail,
   heldMails,
-  type ReleaseWish,
+  type ReleaseRequest,
+  readReleaseRequest,
   releaseHeld,
-  releaseWish,
+  requestedReleases,
 } from '#node/storage/spool/hold-folder.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ProtectContext } from '../context/context.ts';
@@ -44,7 +44,7 @@ export interface HeldWatchPorts extends Pick<ProtectContext, 'layout' | 'nowMs' 
   /** Directories have said what they know of all of these. */
   readonly areKnown: (addresses: readonly string[]) => Promise<boolean>;
   /** Writes into the held mail which rule is not to hold it again, or that it goes back. */
-  readonly writeWish: (holdId: string, wish: ReleaseWish) => Promise<void>;
+  readonly writeWish: (holdId: string, wish: ReleaseRequest) => Promise<void>;
 }
 
 export function releaseJob(ports: HeldWatchPorts): Job {
@@ -52,7 +52,7 @@ export function releaseJob(ports: HeldWatchPorts): Job {
   let lookedMs = 0;
 
   async function run(): Promise<void> {
-    for (const holdId of askedReleases(ports.layout)) {
+    for (const holdId of requestedReleases(ports.layout)) {
       if (await isReady(ports, holdId)) release(ports, holdId, 'asked for');
     }
     const position = ports.position();
@@ -71,7 +71,7 @@ export function releaseJob(ports: HeldWatchPorts): Job {
 
 /** False: not now, or never. */
 async function isReady({ layout, writeWish, log }: HeldWatchPorts, holdId: string): Promise<boolean> {
-  const wish = releaseWish(layout, holdId);
+  const wish = readReleaseRequest(layout, holdId);
   const isToReturn = heldMail(layout, holdId)?.held?.reason === BEING_RETURNED;
   if (wish.pastRule === null && !wish.sendBack && !isToReturn) return true;
   try {

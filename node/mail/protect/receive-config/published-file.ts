@@ -37,7 +37,7 @@ export function receiveConfigJob(
   }
   const publishRecipients = publisher(layout.receivePolicy, recipientPolicyOf);
   const publishDevices = publisher(layout.receiveDevices, devicesFileOf);
-  const publishRules = publisher(layout.receiveConnectionRules, ({ door: { rules, limits } }) => ({
+  const publishRules = publisher(layout.receiveConnectionRules, ({ connectionPolicy: { rules, limits } }) => ({
     v: 1,
     rules,
     limits,

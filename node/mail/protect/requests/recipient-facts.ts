@@ -15,7 +15,12 @@ import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { clientKeysOf } from '#node/pki/keyring/client-keys.ts';
-import { certificateFor, type Found, type Judge, openPgpKeyFor } from '#node/pki/keyring/encryption-keys.ts';
+import {
+  certificateFor,
+  type EncryptionValidator,
+  type Found,
+  openPgpKeyFor,
+} from '#node/pki/keyring/encryption-keys.ts';
 import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { PeopleDirectory } from '../directory/user-directory.ts';
@@ -24,9 +29,9 @@ import type { Ruling } from './policy-scope.ts';
 
 interface RecipientPorts {
   readonly models: ReadModels;
-  readonly judge: Judge;
+  readonly judge: EncryptionValidator;
   readonly directory: PeopleDirectory;
-  readonly search: Pick<PartnerKeySearch, 'saidOf'>;
+  readonly search: Pick<PartnerKeySearch, 'summaryFor'>;
   readonly nowMs: () => number;
 }
 
@@ -73,7 +78,7 @@ export async function recipientKeys(
     openPgpKey: openPgp.found,
     whyNoOpenPgpKey: openPgp.why,
     ...(isOurs && { client: await clientKeysOf(models, address, ports.judge, nowMs) }),
-    keySearch: ports.search.saidOf(address),
+    keySearch: ports.search.summaryFor(address),
     // `name+tag@` is the same person: only the keys of others must not open a mail.
     decryptCertificates: names.flatMap((name) => decryptCertificates(models, name)),
     decryptOpenPgp: names.flatMap((name) => decryptOpenPgpKeys(models, name)),

@@ -12,9 +12,9 @@ import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
-import { type Equip, presentOpenPgpKey, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
-import type { AnswerTimeStamp } from '#node/pki/time-stamps/time-stamp-client.ts';
-import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import { type ProvisionKeys, presentOpenPgpKey, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
+import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type PeopleDirectory, senderPerson } from '../directory/user-directory.ts';
 import type { Learn } from '../key-learning/learn-capabilities.ts';
@@ -39,19 +39,19 @@ const COUNTED_MAX = 10_000; // Addresses and rules within the hour; beyond it th
 
 export interface AnswerPorts {
   readonly models: ReadModels;
-  readonly judge: CertificateJudge;
+  readonly judge: CertificateValidator;
   readonly directory: PeopleDirectory;
-  readonly equip: Equip;
+  readonly provision: ProvisionKeys;
   readonly learn: Learn;
   readonly keepOpenPgpKey: KeepOpenPgpKey;
   readonly areKept: (ids: readonly string[]) => Promise<boolean>;
   readonly pdfPassword: AnswerPdfPassword;
   readonly mailbox: AnswerMailbox;
   readonly takeBack: (letters: TakeBackQuestion) => Promise<boolean>;
-  readonly search: Omit<PartnerKeySearch, 'hasNews' | 'refresh'>;
+  readonly search: Omit<PartnerKeySearch, 'hasNewKeys' | 'refresh'>;
   /** Resolves when the read models know them. */
   readonly keepFound: (found: FoundKeys) => Promise<void>;
-  readonly timeStamp: AnswerTimeStamp;
+  readonly timeStamp: TimeStampProvider;
   readonly challenges: ChallengeAnswers;
   /** The organisation whose mail server alone may use a listener; null: any may. */
   readonly organisationOfListener: (listener: string) => string | null;
@@ -72,7 +72,7 @@ export function answersTo(ports: AnswerPorts): (question: string, params: unknow
     },
     signingKeys: (params) => signingKeysOf(ports, params),
     keysToSend: (params) => keysToSend(ports, params.address, params.kinds),
-    signer: (params) => ports.judge.judgeSigner(params),
+    signer: (params) => ports.judge.validateSigner(params),
     timeStamp: (params) => ports.timeStamp(params),
     announced: async (params) => {
       ports.learn(params);

@@ -27,7 +27,7 @@ import {
 import type { Layout } from '#node/platform/config/layout.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
 import { catchUp } from '../context/context.ts';
@@ -69,7 +69,7 @@ export async function tellAccountChanges(ports: ChangePorts): Promise<void> {
   });
   if (due.length === 0 || !(await ledger.status()).writable || !(await leads())) return;
   const acts = due.map((one) => () => doDue(ports, one));
-  await runAll(acts, takesNoChanges);
+  await runAll(acts, isLogReadOnly);
 }
 
 async function doDue(ports: ChangePorts, { account, what }: DueAccount): Promise<void> {

@@ -6,31 +6,27 @@
  * domains only. A post that is taken is marked, and removed when its server has removed its own; one that cannot be read is put aside.
  */
 
-import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { isWrittenBy, parseSubmissionName, type SubmissionHeader } from '#domain/partners/webmail/submission.ts';
-import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
-import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
-import {
-  partnerEnvelope,
-  partnerSpoolId,
-  spoolPartnerMail,
-} from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
-import { type Note, type NoteHeader, noteSchema } from '#node/partners/webmail/protocol/notes.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import { isWrittenBy, parseSubmissionName, type SubmissionHeader } from '#domain/partners/webmail/submission.ts';
+import { join } from 'node:path';
+import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
+import { noteSchema, type Note, type NoteHeader } from '#node/partners/webmail/protocol/notes.ts';
+import { openSealedFile, type OpenedFile } from '#node/storage/spool/sealed-file.ts';
+import { partnerEnvelope, partnerSpoolId, spoolPartnerMail } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { isLogAway } from '#node/storage/ledger/execute.ts';
-import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { type ProtectContext, withSealedFile } from '../context/context.ts';
-import type { ObeyNote } from './apply-notification.ts';
+import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { takeKey } from './import-uploaded-key.ts';
+import { type KeysPort } from '#node/pki/keys/port.ts';
+import { type Layout } from '#node/platform/config/layout.ts';
+import { type LedgerPort } from '#node/storage/ledger/port.ts';
+import { type ObeyNote } from './apply-notification.ts';
+import { type ProtectContext, withSealedFile } from '../context/context.ts';
+import { type SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { type SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
+import { type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import { type WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
 
 /** Name of the listener that answers come from, for rules and the trace. */
 const WEBMAIL_LISTENER = 'webmail';
@@ -79,10 +75,10 @@ export function takePosts(ports: PostPorts): () => Promise<void> {
         const { code = '', message, syscall } = error as NodeJS.ErrnoException;
         if (code === 'too-early') continue;
         // Nothing is wrong with the post: it is tried again.
-        if (isLogAway(error) || PASSING.has(code) || syscall !== undefined) {
+        if (isLogUnavailable(error) || PASSING.has(code) || syscall !== undefined) {
           if (message !== lastFault) ports.log.warn({ name, error: message }, 'what came from webmail waits');
           lastFault = message;
-          if (isLogAway(error)) {
+          if (isLogUnavailable(error)) {
             isUnavailable = true;
             forLog.add(name);
           } else if (syscall === undefined) return;

@@ -6,7 +6,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import { mailboxRecord, partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
-import { takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import { catchUp } from '../context/context.ts';
 import type { MailboxAnswer, MailboxQuestion } from '../pipeline/contracts/requests.ts';
 import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
@@ -47,7 +47,7 @@ export function mailboxAnswers(ports: HandOverPorts): AnswerMailbox {
         announceAtMs: await announceAt(ports, recipient, spoolId),
       };
     } catch (error) {
-      if (!takesNoChanges(error)) throw error;
+      if (!isLogReadOnly(error)) throw error;
       return waits('quorum');
     }
   };

@@ -7,7 +7,7 @@ import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
-import { execute, takesNoChanges } from '#node/storage/ledger/execute.ts';
+import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import { noticePieces } from '../notices/system-mail.ts';
 import type { SenderPorts } from './notify-sender.ts';
 import {
@@ -50,7 +50,7 @@ export async function announceAt(
     const last = done.kind === 'done' ? done.state.letters : undefined;
     return !last || last.item === spoolId ? null : last.at + everyMs;
   } catch (error) {
-    if (!takesNoChanges(error)) throw error;
+    if (!isLogReadOnly(error)) throw error;
     return null;
   }
 }
@@ -117,7 +117,7 @@ async function isMine(ports: SenderPorts, note: News, { address }: WebmailAccoun
     // She was told after it had come.
     if (isEnding || last.at >= note.cameAtMs) return false;
   } catch (error) {
-    if (!takesNoChanges(error)) throw error;
+    if (!isLogReadOnly(error)) throw error;
     return true;
   }
   throw new TooEarly('letters were announced a short while ago');

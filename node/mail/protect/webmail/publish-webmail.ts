@@ -1,4 +1,5 @@
 /** Tells `send` the webmail servers, who the gateways are there, and what the servers are to know: a file sealed to the queue's key. */
+
 import { existsSync } from 'node:fs';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
@@ -11,7 +12,7 @@ import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { NamedWebmailServer } from '#projections/webmail.ts';
@@ -88,7 +89,7 @@ function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8
 async function wayOf(
   { name, host, port, fingerprint, secret, certificate, key }: NamedWebmailServer,
   keys: Pick<KeysPort, 'openToken'>,
-): Promise<WebmailWay> {
+): Promise<WebmailRoute> {
   const identity = { certificate, key: await openSecret(keys, key) };
   return { name, host, port, fingerprint, secret: await openSecret(keys, secret), identity };
 }

@@ -4,7 +4,7 @@
 
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import { IN_NO_TOKEN } from '#node/pki/keys/keys-error.ts';
-import { NO_CHANGES } from '#node/storage/ledger/execute.ts';
+import { READ_ONLY_CODES } from '#node/storage/ledger/execute.ts';
 
 /** The rule demands a time stamp, and no authority gives one (node/mail/protect/pipeline/protect/smime.ts). */
 const NO_TIME_STAMP = 'no-time-stamp-yet';
@@ -20,7 +20,7 @@ export const isProgramAway = (error: Error & { readonly code?: string }): boolea
 
 /** Errors of other processes and of the disk: the mail is not to blame, however long it takes. */
 const ELSEWHERE: ReadonlySet<string> = new Set([
-  ...NO_CHANGES,
+  ...READ_ONLY_CODES,
   ...PROGRAM_AWAY,
   'no-such-method', // Another process is still of the version before, until it is started again.
   ...['disconnected', 'unavailable', 'unresolved', 'queue-full', 'queue-broken'],
@@ -53,7 +53,7 @@ export const mayBeForEver = ({ message, code }: Error & { readonly code?: string
 /** Why a mail waits, for operators; the same words for all mails that wait for the same. */
 export function waitReason({ name, message, code }: Error & { readonly code?: string }): string {
   // The line records nothing else: a PDF's password makes its mail wait in hold.
-  if (NO_CHANGES.includes(code ?? '')) {
+  if (READ_ONLY_CODES.includes(code ?? '')) {
     return `something has to be recorded first, such as its sender's key, and the log takes no changes now (${code})`;
   }
   return WRITTEN_FOR_OPERATORS.has(code ?? '') ? message : `${name}: ${message}`;

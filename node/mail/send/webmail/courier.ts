@@ -13,9 +13,9 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import {
   NO_WEBMAIL,
   type WebmailFile,
+  type WebmailRoute,
   type WebmailServerState,
   type WebmailState,
-  type WebmailWay,
 } from '#node/storage/queue/webmail-state.ts';
 import { type Followed, followServer } from './follow-server.ts';
 import { endedPost, openPostsFolder } from './posts-folder.ts';
@@ -119,7 +119,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     write();
   }
 
-  function follow(way: WebmailWay, file: WebmailFile): void {
+  function follow(way: WebmailRoute, file: WebmailFile): void {
     const server: Server = {
       listed: null,
       followed: followServer(way, file, {

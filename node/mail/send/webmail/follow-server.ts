@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type PollResponse, pollResponseSchema } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import type { PostsFolder } from './posts-folder.ts';
 import { type DialServer, LineFault, type ServerLine, serverLine } from './server-client.ts';
 
@@ -34,7 +34,7 @@ export interface Followed {
   stop(): Promise<void>;
 }
 
-export function followServer(way: WebmailWay, first: Told, ports: FollowPorts): Followed {
+export function followServer(way: WebmailRoute, first: Told, ports: FollowPorts): Followed {
   const { gateway, posts, dial, onNews, onFault, log } = ports;
   const line = serverLine(way, dial);
   let told = first;

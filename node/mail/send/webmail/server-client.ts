@@ -4,15 +4,15 @@
  * Errors: `LineFault`, whose kind says what an operator can do. Nothing that the server says is believed beyond its form.
  */
 
-import { Agent, type IncomingMessage, request } from 'node:http';
-import type { Socket } from 'node:net';
-import type { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-import type { TLSSocket } from 'node:tls';
-import type { ZodType } from 'zod';
-import { TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
-import type { WebmailProblem, WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import { Agent, request, type IncomingMessage } from 'node:http';
 import { AnotherServer, securedSocket } from './webmail-tls.ts';
+import { TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
+import { pipeline } from 'node:stream/promises';
+import { type Readable } from 'node:stream';
+import { type Socket } from 'node:net';
+import { type TLSSocket } from 'node:tls';
+import { type WebmailProblem, type WebmailRoute } from '#node/storage/queue/webmail-state.ts';
+import { type ZodType } from 'zod';
 
 const CONNECT_MS = 10_000;
 const ANSWER_MS = 40_000; // Without an octet; a question for news waits 25 s.
@@ -48,7 +48,7 @@ export interface Octets {
 }
 
 export interface ServerLine {
-  readonly way: WebmailWay;
+  readonly way: WebmailRoute;
   /** `told`: JSON. */
   tell(method: Method, path: string, told?: object): Promise<void>;
   ask<T>(method: Method, path: string, form: ZodType<T>, told?: object): Promise<T>;
@@ -58,7 +58,7 @@ export interface ServerLine {
   close(): void;
 }
 
-export function serverLine(way: WebmailWay, dial: DialServer): ServerLine {
+export function serverLine(way: WebmailRoute, dial: DialServer): ServerLine {
   // Without a limit of its own: what waits in its queue would wait for ever when a connection fails.
   const agent = new Agent({ keepAlive: true });
   let isClosed = false;
@@ -134,7 +134,7 @@ export function serverLine(way: WebmailWay, dial: DialServer): ServerLine {
 }
 
 /** At the first of its addresses where the right server answers. */
-async function connected(way: WebmailWay, dial: DialServer): Promise<TLSSocket> {
+async function connected(way: WebmailRoute, dial: DialServer): Promise<TLSSocket> {
   const avoid: string[] = [];
   let fault: LineFault | null = null;
   for (;;) {

@@ -4,25 +4,20 @@
  * be revoked.
  */
 
-import { setImmediate as breath } from 'node:timers/promises';
-import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
-import type {
-  PublicKeysPort,
-  PublishedCertificate,
-  PublishedKey,
-  PublishedPerson,
-} from '#node/partners/key-server/lookup/port.ts';
 import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
-import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
-import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
-import type { OwnKey } from '#projections/own-keys.ts';
-import type { EnrolledPerson } from '#projections/people.ts';
-import type { ReadModels } from '#projections/read-models.ts';
+import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
+import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { excerptOf } from './key-excerpt.ts';
+import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
 import { publishedAuthorities } from './published-authorities.ts';
+import { setImmediate as breath } from 'node:timers/promises';
+import { type EnrolledPerson } from '#projections/people.ts';
+import { type OwnKey } from '#projections/own-keys.ts';
+import { type PublicKeysPort, type PublishedCertificate, type PublishedKey, type PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
+import { type ReadModels } from '#projections/read-models.ts';
+import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 
 /**
  * Finds things by ids that have to be computed (a hash, a fingerprint), in a collection that only grows. What was added is
@@ -152,7 +147,7 @@ function publishedPerson(models: ReadModels, address: string): EnrolledPerson | 
 }
 
 function certificatesOf(models: ReadModels, address: string, atMs: number): PublishedCertificate[] {
-  const credentials = smimeEquipmentOf(models, address, atMs, 0);
+  const credentials = currentSmimeKeys(models, address, atMs, 0);
   if (credentials === null) return [];
   const { encryption, signature } = credentials;
   const chosen = encryption.certificate === signature.certificate ? [signature] : [encryption, signature];

@@ -1,10 +1,11 @@
 /** Certificates and revocation lists of all our own authorities, with the addresses that certificates name for them. */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { PublishedAuthorities, PublishedAuthority } from '#node/partners/key-server/lookup/port.ts';
-import { certificateAddress, listOf } from '#node/pki/ca/own-authority.ts';
+import { caCertificateUrl, latestCrl } from '#node/pki/ca/own-authority.ts';
 import type { ActiveAuthority } from '#projections/authorities.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -29,7 +30,7 @@ function published(models: ReadModels, authority: ActiveAuthority, atMs: number)
   const { subject } = readCertificate(bytes);
   const own = `/crl/${authorityId}`;
   const certificate = {
-    paths: [`${own}.cer`, pathOf(certificateAddress(crlUrl))],
+    paths: [`${own}.cer`, pathOf(caCertificateUrl(crlUrl))],
     mediaType: 'application/pkix-cert', // RFC 2585 §4.1
     bytes,
     modifiedMs: 0,
@@ -38,7 +39,7 @@ function published(models: ReadModels, authority: ActiveAuthority, atMs: number)
   const list = crl && {
     paths: [`${own}.crl`, pathOf(crlUrl)],
     mediaType: 'application/pkix-crl', // RFC 2585 §4.2
-    bytes: listOf(authority) ?? new Uint8Array(),
+    bytes: latestCrl(authority) ?? new Uint8Array(),
     modifiedMs: crl.thisUpdate,
     untilMs: crl.nextUpdate,
   };

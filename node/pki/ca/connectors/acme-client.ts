@@ -1,25 +1,25 @@
 /**
  * Signed requests to an ACME server: RFC 8555 §6 (JWS with ES256, nonces, problems) and §7.1 to §7.3 (directory, account).
  *
- * Errors: whatever keeps the server from answering is thrown as `AcmeTrouble`, which has the connector's answer.
+ * Errors: whatever keeps the server from answering is thrown as `AcmeError`, which has the connector's answer.
  */
 import { createHash, createHmac, createPrivateKey, type JsonWebKey, type KeyObject, sign } from 'node:crypto';
 import { z } from 'zod';
 import type { AcmeAccount, ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import type { ConnectorPorts, IssuerAnswer } from './connector.ts';
-import { type Exchanged, retryAfter, shortLine } from './connector.ts';
+import type { ConnectorPorts, IssuerResponse } from './connector.ts';
+import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
 
 const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a directory before.
-const ANSWER_BYTES_MAX = 1024 * 1024;
+const RESPONSE_BYTES_MAX = 1024 * 1024;
 const NONCES_TRIED_MAX = 3; // §6.5: a refused one comes with the next; a server that refuses all of them is in trouble.
 
 type AcmeServer = Pick<ExternalIssuer, 'url' | 'trust' | 'user'>;
 
-export class AcmeTrouble extends Error {
-  readonly answer: IssuerAnswer;
-  constructor(answer: Exclude<IssuerAnswer, { kind: 'issued' | 'later' }>) {
-    super(answer.why);
-    this.answer = answer;
+export class AcmeError extends Error {
+  readonly answer: IssuerResponse;
+  constructor(response: Exclude<IssuerResponse, { kind: 'issued' | 'later' }>) {
+    super(response.why);
+    this.answer = response;
   }
 }
 
@@ -33,7 +33,7 @@ export interface Problem {
 }
 
 export type Reply =
-  | { readonly ok: true; readonly answer: Exchanged }
+  | { readonly ok: true; readonly answer: HttpResponse }
   | { readonly ok: false; readonly problem: Problem };
 
 export interface AcmeSession {
@@ -64,7 +64,7 @@ export async function openSession(
   const directory = directorySchema.safeParse(jsonOf(found));
   if (found.status !== 200 || !directory.success) {
     const why = `there is no directory of an ACME server at this address (HTTP status ${found.status})`;
-    throw new AcmeTrouble({ kind: 'failed', why });
+    throw new AcmeError({ kind: 'failed', why });
   }
   const { newNonce, newAccount, newOrder } = directory.data;
   let nonce = '';
@@ -80,17 +80,17 @@ export async function openSession(
         dsaEncoding: 'ieee-p1363',
       });
       const jws = { protected: head, payload: body, signature: signature.toString('base64url') };
-      const answer = await exchange('POST', url, jws);
-      nonce = nonceOf(answer);
-      if (answer.status < 400) return { ok: true, answer };
-      const problem = problemOf(answer, ports.nowMs());
+      const response = await exchange('POST', url, jws);
+      nonce = nonceOf(response);
+      if (response.status < 400) return { ok: true, answer: response };
+      const problem = problemOf(response, ports.nowMs());
       if (problem.type !== 'badNonce' || tries === NONCES_TRIED_MAX) return { ok: false, problem };
     }
   }
 
   const signIn = await accountRequest(ports, issuer, account, key.jwk, newAccount);
   const registered = await post(newAccount, signIn, { jwk: key.jwk }); // §7.3.1: the same account as before.
-  if (!registered.ok) throw troubleOf(registered.problem);
+  if (!registered.ok) throw toAcmeError(registered.problem);
   const [kid = ''] = registered.answer.headers.location ?? [];
   const contact = account.contact && `mailto:${account.contact}`;
   const known = accountSchema.safeParse(jsonOf(registered.answer)).data?.contact;
@@ -99,11 +99,11 @@ export async function openSession(
 }
 
 /** Nobody gets a certificate now. */
-export function troubleOf({ why, askAtMs }: Problem): AcmeTrouble {
-  return new AcmeTrouble({ kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) });
+export function toAcmeError({ why, askAtMs }: Problem): AcmeError {
+  return new AcmeError({ kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) });
 }
 
-export function jsonOf({ bytes }: Exchanged): unknown {
+export function jsonOf({ bytes }: HttpResponse): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString('utf8'));
   } catch {
@@ -111,7 +111,7 @@ export function jsonOf({ bytes }: Exchanged): unknown {
   }
 }
 
-type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) => Promise<Exchanged>;
+type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) => Promise<HttpResponse>;
 
 function exchanger({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
   return async (method, url, body) => {
@@ -123,10 +123,10 @@ function exchanger({ fetch }: ConnectorPorts, { trust }: AcmeServer): Exchange {
       body: body && Buffer.from(JSON.stringify(body)),
       trust: trust ?? undefined,
       timeoutMs: TIMEOUT_MS,
-      bytesMax: ANSWER_BYTES_MAX,
+      bytesMax: RESPONSE_BYTES_MAX,
     });
     if (end.kind === 'ok') return end;
-    throw new AcmeTrouble({ kind: 'failed', why: end.detail });
+    throw new AcmeError({ kind: 'failed', why: end.detail });
   };
 }
 
@@ -162,16 +162,16 @@ async function accountRequest(
   return { ...request, externalAccountBinding: { protected: head, payload, signature } };
 }
 
-const nonceOf = ({ headers }: Exchanged): string => headers['replay-nonce']?.[0] ?? '';
+const nonceOf = ({ headers }: HttpResponse): string => headers['replay-nonce']?.[0] ?? '';
 
 /** §6.7 */
-function problemOf(answer: Exchanged, atMs: number): Problem {
-  const { status } = answer;
-  const { type = '', detail = '' } = problemSchema.safeParse(jsonOf(answer)).data ?? {};
+function problemOf(response: HttpResponse, atMs: number): Problem {
+  const { status } = response;
+  const { type = '', detail = '' } = problemSchema.safeParse(jsonOf(response)).data ?? {};
   return {
     status,
     type: type.replace(/^urn:ietf:params:acme:error:/, ''),
     why: shortLine(detail || type) || `it answers with the HTTP status ${status}`,
-    askAtMs: retryAfter(answer, atMs),
+    askAtMs: retryAfter(response, atMs),
   };
 }

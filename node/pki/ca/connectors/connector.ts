@@ -18,7 +18,7 @@ export interface ConnectorPorts {
   readonly nowMs: () => number;
 }
 
-export interface CertificateQuestion {
+export interface EnrolmentRequest {
   /** Of the person; canonical. */
   readonly address: string;
   /** PKCS#10, DER. The same octets as before when it is asked again. */
@@ -30,7 +30,7 @@ export interface CertificateQuestion {
 }
 
 /** `why`: one line for operators, in the server's words where it has some. */
-export type IssuerAnswer =
+export type IssuerResponse =
   /** The person's certificate and those above it, DER, in any order. They are checked by the caller. */
   | { readonly kind: 'issued'; readonly certificates: readonly Uint8Array[] }
   /**
@@ -48,22 +48,22 @@ export interface Connector {
   addressOf(written: string): string | null;
   /** Which key a person's certificate is to be for; null: the authority does not say. */
   wantedKey?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<KeyAlgorithm | null>;
-  ask(ports: ConnectorPorts, issuer: ExternalIssuer, question: CertificateQuestion): Promise<IssuerAnswer>;
+  ask(ports: ConnectorPorts, issuer: ExternalIssuer, request: EnrolmentRequest): Promise<IssuerResponse>;
 }
 
 // What the answers of all servers above HTTP have in common: when to come back, a line for operators.
 
-export type Exchanged = Extract<ExchangeResult, { kind: 'ok' }>;
+export type HttpResponse = Extract<ExchangeResult, { kind: 'ok' }>;
 
-const WORDS_MAX = 200;
+const MESSAGE_CHARS_MAX = 200;
 
 /** RFC 9110 §10.2.3: seconds, or a date; null: it does not say, or nothing that can be read. */
-export function retryAfter({ headers }: Pick<Exchanged, 'headers'>, atMs: number): number | null {
+export function retryAfter({ headers }: Pick<HttpResponse, 'headers'>, atMs: number): number | null {
   return parseRetryAfter(headers['retry-after']?.[0], atMs);
 }
 
 /** A server's words, short enough for a list. */
 export function shortLine(text: string): string {
   const line = text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\s]+/gu, ' ').trim();
-  return line.length > WORDS_MAX ? `${line.slice(0, WORDS_MAX)}…` : line;
+  return line.length > MESSAGE_CHARS_MAX ? `${line.slice(0, MESSAGE_CHARS_MAX)}…` : line;
 }

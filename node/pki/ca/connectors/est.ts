@@ -9,11 +9,11 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { serverSignIn } from '#node/pki/keys/basic-auth.ts';
+import { basicAuthHeader } from '#node/pki/keys/basic-auth.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { ExchangeResult } from '#node/platform/fetch/port.ts';
-import type { Connector, ConnectorPorts, IssuerAnswer } from './connector.ts';
-import { type Exchanged, retryAfter, shortLine } from './connector.ts';
+import type { Connector, ConnectorPorts, IssuerResponse } from './connector.ts';
+import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
 
 // What an EST server wants of a request (RFC 7030 §4.5.2), as far as a key can follow it.
 
@@ -29,9 +29,9 @@ function keyIn(attributes: Uint8Array): KeyAlgorithm | null {
   try {
     const inside = readBer(attributes, TAG.sequence).children();
     while (!inside.atEnd) {
-      const one = inside.next();
+      const item = inside.next();
       // Some name the curve alone, beside the attributes.
-      const found = one.tag === TAG.oid ? CURVES[one.oid()] : keyOf(one.children());
+      const found = item.tag === TAG.oid ? CURVES[item.oid()] : keyOf(item.children());
       if (found) return found;
     }
   } catch (error) {
@@ -46,13 +46,13 @@ function keyOf(attribute: BerCursor): KeyAlgorithm | undefined {
   if (values.atEnd) return undefined;
   if (type === OID.ecPublicKey) return CURVES[values.oid()];
   if (type !== OID.rsaEncryption) return undefined;
-  const wanted = values.number();
-  const bits = RSA_BITS.find((one) => one >= wanted);
+  const requested = values.number();
+  const bits = RSA_BITS.find((item) => item >= requested);
   return bits && { type: 'rsa', bits };
 }
 
 const TIMEOUT_MS = 30_000; // An authority may ask a hardware module, and a directory before.
-const ANSWER_BYTES_MAX = 1024 * 1024; // All certificates of an authority with a long history.
+const RESPONSE_BYTES_MAX = 1024 * 1024; // All certificates of an authority with a long history.
 const LATER_MS = 3_600_000; // For a server that does not say when (it must).
 
 type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeResult>;
@@ -60,7 +60,7 @@ type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeRes
 const ask: Connector['ask'] = async (ports, issuer, { request, renews, resume }) => {
   const exchange = await exchanger(ports, issuer);
   const enrol = async (operation: string) =>
-    answerOf(await exchange(operation, request), operation, ports, exchange);
+    parseResponse(await exchange(operation, request), operation, ports, exchange);
   if (resume !== '') return enrol(resume);
   if (renews) {
     // Many servers renew only for who shows the old certificate in TLS. To them it is a first request.
@@ -79,7 +79,7 @@ const wantedKey: Connector['wantedKey'] = async (ports, issuer) => {
 
 async function exchanger(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Exchange> {
   const { url, trust, identity } = issuer;
-  const headers = await serverSignIn(ports.keys, issuer.user);
+  const headers = await basicAuthHeader(ports.keys, issuer.user);
   const key = identity && (await ports.keys.openToken({ purpose: 'server-password', token: identity.key }));
   return (operation, body) =>
     ports.fetch.exchange({
@@ -91,7 +91,7 @@ async function exchanger(ports: ConnectorPorts, issuer: ExternalIssuer): Promise
       trust: trust ?? undefined,
       identity: key && { certificate: identity.certificate, key: Buffer.from(key).toString('utf8') },
       timeoutMs: TIMEOUT_MS,
-      bytesMax: ANSWER_BYTES_MAX,
+      bytesMax: RESPONSE_BYTES_MAX,
     });
 }
 
@@ -114,12 +114,12 @@ function addressOf(written: string): string | null {
 
 export const est: Connector = { addressOf, wantedKey, ask };
 
-async function answerOf(
+async function parseResponse(
   end: ExchangeResult,
   operation: string,
   { nowMs }: ConnectorPorts,
   exchange: Exchange,
-): Promise<IssuerAnswer> {
+): Promise<IssuerResponse> {
   if (end.kind !== 'ok') return { kind: 'failed', why: end.detail };
   const { status } = end;
   const askAtMs = retryAfter(end, nowMs());
@@ -128,7 +128,7 @@ async function answerOf(
   if (status === 404)
     return { kind: 'failed', why: 'there is no EST server at this address (HTTP status 404)' };
   if (status !== 200) {
-    const why = wordsOf(end) || `it answers with the HTTP status ${status}`;
+    const why = errorText(end) || `it answers with the HTTP status ${status}`;
     if (status >= 400 && status < 500) return { kind: 'refused', why };
     return { kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) };
   }
@@ -150,7 +150,7 @@ function hasWholeChain(certificates: readonly X509Certificate[]): boolean {
 }
 
 /** §4.2.3: plain text for people, with or without a content type. */
-function wordsOf({ headers, bytes }: Exchanged): string {
+function errorText({ headers, bytes }: HttpResponse): string {
   const [type = 'text/plain'] = headers['content-type'] ?? [];
   if (!/^text\/plain\b/i.test(type)) return '';
   return shortLine(Buffer.from(bytes).toString('utf8'));

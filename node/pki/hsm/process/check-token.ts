@@ -18,8 +18,8 @@ const TBS = Buffer.from('Sealgate tries a signature');
 
 const spkiKey = (key: Uint8Array) => createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
 
-function same(found: Uint8Array, wanted: Uint8Array): void {
-  if (!Buffer.from(found).equals(wanted)) throw new Error('the token answers, but wrongly');
+function same(found: Uint8Array, requested: Uint8Array): void {
+  if (!Buffer.from(found).equals(requested)) throw new Error('the token answers, but wrongly');
 }
 
 /** Rejects when the token cannot be used at all: that says nothing about what it can do. */
@@ -87,8 +87,8 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
     withKey(curve, async ({ uri, publicKey }) => {
       const other = generateKeyPairSync('ec', { namedCurve: 'P-256' });
       const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
-      const wanted = diffieHellman({ privateKey: other.privateKey, publicKey: spkiKey(publicKey) });
-      same(await token.deriveSharedSecret({ uri, peerPublicKey }), wanted);
+      const requested = diffieHellman({ privateKey: other.privateKey, publicKey: spkiKey(publicKey) });
+      same(await token.deriveSharedSecret({ uri, peerPublicKey }), requested);
     }),
   );
   await tried('ed25519-sign', () => withKey({ type: 'ed25519' }, (key) => signs(key, { scheme: 'ed25519' })));

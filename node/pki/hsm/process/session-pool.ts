@@ -10,14 +10,14 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { HsmError } from '#node/pki/hsm/port.ts';
-import type { ThreadAnswer, ThreadData, ThreadJob } from '#node/pki/hsm/thread/session-thread.ts';
+import type { ThreadData, ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
 import type { TokenChoice } from '#node/pki/hsm/thread/token-session.ts';
 
 interface Waiting {
   readonly job: ThreadJob;
   readonly threadId?: number | undefined;
   isOver?: boolean;
-  end(answer: ThreadAnswer): void;
+  end(response: ThreadResult): void;
 }
 
 interface Thread {
@@ -32,7 +32,7 @@ interface Thread {
 
 export interface SessionPool {
   /** Rejects with `slow` after `limitMs`, the time in the queue included. `threadId`: in this thread, while it lives. */
-  run(job: ThreadJob, limitMs: number, threadId?: number): Promise<ThreadAnswer>;
+  run(job: ThreadJob, limitMs: number, threadId?: number): Promise<ThreadResult>;
   readonly inUse: number;
   /**
    * Lets the module look for its tokens anew: many see one that came later only then (C_Finalize), and others mend a
@@ -76,13 +76,13 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
     const thread: Thread = { worker, id: worker.threadId, doing: null, sinceMs: 0, restsUntilMs: 0 };
     threads.add(thread);
     let fault = 'the thread ended';
-    worker.on('message', (answer: ThreadAnswer) => {
+    worker.on('message', (response: ThreadResult) => {
       const { doing } = thread;
       thread.doing = null;
-      if (answer.kind === 'no-session' && working().some((other) => other !== thread)) {
+      if (response.kind === 'no-session' && working().some((other) => other !== thread)) {
         thread.restsUntilMs = performance.now() + REST_MS;
         if (doing && !doing.isOver) queue.unshift(doing);
-      } else doing?.end(answer);
+      } else doing?.end(response);
       next();
     });
     worker.on('error', (error: Error) => {
@@ -135,7 +135,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
   async function finalize(all: Iterable<Thread>): Promise<boolean> {
     if (!isIdle() && !(await drained())) return false;
     isFinalizing = true;
-    for (const thread of all) await new Promise((end) => give(thread, { job: RELOAD, end }));
+    for (const thread of all) await new Promise((result) => give(thread, { job: RELOAD, end: result }));
     isFinalizing = false;
     return true;
   }
@@ -154,9 +154,9 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
         const waiting: Waiting = {
           job,
           threadId,
-          end(answer) {
+          end(response) {
             clearTimeout(timer);
-            resolve(answer);
+            resolve(response);
           },
         };
         const timer = setTimeout(() => {

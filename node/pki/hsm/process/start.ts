@@ -26,15 +26,15 @@ import { hsmToken } from './token.ts';
 /** Every session has hung in the module for so long: nothing but another process helps. */
 const STUCK_MS = 600_000;
 const POLL_MS = 30_000;
-const PARTS_POLL_MS = 1000;
+const DEPENDENCY_POLL_MS = 1000;
 
 type HsmSettings = NonNullable<Settings['hsm']>;
 
 export const start: StartProcess = async (context) => {
   const { hsm } = context.settings;
   if (!hsm) throw new SettingsError('there is no `hsm` in the settings');
-  const missing = missingPart(hsm.module, ensureAddon);
-  return missing === null ? runToken(context, hsm) : waitForParts(context, hsm, missing);
+  const missing = missingDependency(hsm.module, ensureAddon);
+  return missing === null ? runToken(context, hsm) : waitForDependencies(context, hsm, missing);
 };
 
 async function serve(
@@ -48,14 +48,14 @@ async function serve(
   return { stop: async () => void (await Promise.all(servers.map((server) => server.close()))) };
 }
 
-async function waitForParts(
+async function waitForDependencies(
   context: ProcessContext,
   hsm: HsmSettings,
   first: string,
 ): Promise<RunningProcess> {
   context.log.error({ missing: first }, 'the security module cannot be used');
   // The compiler is not run at each look: what it said at the start still holds.
-  const missingNow = (): string | null => missingPart(hsm.module, () => requireAddon(first));
+  const missingNow = (): string | null => missingDependency(hsm.module, () => requireAddon(first));
   let running = serve(
     context,
     withoutModule(() => missingNow() ?? first, hsm.sessions),
@@ -65,7 +65,7 @@ async function waitForParts(
     if (missingNow() !== null) return;
     clearInterval(watch);
     running = running.then(({ stop }) => stop()).then(() => runToken(context, hsm));
-  }, PARTS_POLL_MS);
+  }, DEPENDENCY_POLL_MS);
   return {
     async stop() {
       clearInterval(watch);
@@ -98,7 +98,7 @@ async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<Runn
 }
 
 /** Null: nothing is. `needAddon` throws AddonError when `pkcs11js` cannot be used. */
-function missingPart(module: string, needAddon: () => void): string | null {
+function missingDependency(module: string, needAddon: () => void): string | null {
   try {
     needAddon();
   } catch (error) {

@@ -8,24 +8,24 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { HsmConsolePort, HsmKey, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { Unwrapped } from '#node/pki/hsm/thread/decrypt.ts';
-import type { LoginEnd, OperationName, TokenAndLacks } from '#node/pki/hsm/thread/operations.ts';
-import type { ThreadAnswer, ThreadJob } from '#node/pki/hsm/thread/session-thread.ts';
+import type { LoginResult, OperationName, TokenInfo } from '#node/pki/hsm/thread/operations.ts';
+import type { ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type PinSource, type RefusedPins, readPin } from './pin.ts';
 import type { SessionPool } from './session-pool.ts';
 
 /** Small tokens take a minute for an RSA key of 4096 bits. */
-const MAKING_MS_MAX = 300_000;
+const GENERATE_TIMEOUT_MS = 300_000;
 /** Whoever waits for a login may give up before; it goes on, since another one would be another try of the PIN. */
 const LOGIN_MS_MAX = 300_000;
 /** An answer of a module that reads the padding itself comes at a multiple of this, whatever it found. */
-const ANSWER_STEP_MS = 50;
+const RESPONSE_STEP_MS = 50;
 
 /** What these find is there for everybody: that they work does not say that somebody has logged in. */
 const WITHOUT_PIN: readonly OperationName[] = ['look', 'wrappingKey', 'isTrusted', 'trustedKeys'];
 
 /** The state alone does not say what to mend. */
-const MANY_CAUSES: readonly HsmState[] = ['absent', 'no-pin', 'failing'];
+const AMBIGUOUS_STATES: readonly HsmState[] = ['absent', 'no-pin', 'failing'];
 
 export interface TokenOptions {
   readonly pin: PinSource | undefined;
@@ -40,7 +40,7 @@ export interface Token extends HsmPort, Pick<HsmConsolePort, 'state' | 'unlock' 
   guard(request: { id: string }): Promise<string | null>;
 }
 
-const LOGIN_PROBLEMS: Readonly<Record<Exclude<LoginEnd, 'done'>, { state: HsmState; text: string }>> = {
+const LOGIN_PROBLEMS: Readonly<Record<Exclude<LoginResult, 'done'>, { state: HsmState; text: string }>> = {
   refused: {
     state: 'wrong-pin',
     text: 'the token has refused the PIN, which is not tried again: correct it, or type it with `sealgate hsm unlock`',
@@ -61,10 +61,10 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   let state: HsmState = 'absent';
   /** Of the state; null until the token was asked. */
   let reason: string | null = null;
-  let known: TokenAndLacks = { token: null, lacks: [] };
+  let known: TokenInfo = { token: null, lacks: [] };
   let login: Promise<void> | null = null;
   /** By what is made. Two at a time would make it twice, and one of the two would be found. */
-  const making = new Map<string, Promise<unknown>>();
+  const generating = new Map<string, Promise<unknown>>();
 
   function enter(next: HsmState, why = ''): void {
     const isKnown = next === state && reason !== null;
@@ -80,41 +80,41 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     return new HsmError('unavailable', text);
   }
 
-  async function run(job: ThreadJob, limitMs: number, threadId?: number): Promise<ThreadAnswer> {
+  async function run(job: ThreadJob, limitMs: number, threadId?: number): Promise<ThreadResult> {
     try {
-      const end = await pool.run(job, limitMs, threadId);
-      return end.kind === 'absent' && (await pool.reload(limitMs))
+      const result = await pool.run(job, limitMs, threadId);
+      return result.kind === 'absent' && (await pool.reload(limitMs))
         ? await pool.run(job, limitMs, threadId)
-        : end;
+        : result;
     } catch (error) {
       if (error instanceof HsmError) enter('slow', error.message);
       throw error;
     }
   }
 
-  async function answer(job: ThreadJob, limitMs: number, threadId?: number): Promise<unknown> {
-    const end = await run(job, limitMs, threadId);
-    if (end.kind === 'done') return end.value;
-    if (end.kind === 'refused') throw new HsmError(end.code, end.message);
-    if (end.kind === 'absent') throw unavailable('absent', end.message);
-    if (end.kind === 'log-in') throw new LoginNeeded(end.threadId);
-    log.error({ operation: job.operation, module: end.message }, 'the module failed');
-    throw new ModuleFailed(`the module failed: ${end.message}`);
+  async function response(job: ThreadJob, limitMs: number, threadId?: number): Promise<unknown> {
+    const result = await run(job, limitMs, threadId);
+    if (result.kind === 'done') return result.value;
+    if (result.kind === 'refused') throw new HsmError(result.code, result.message);
+    if (result.kind === 'absent') throw unavailable('absent', result.message);
+    if (result.kind === 'log-in') throw new LoginNeeded(result.threadId);
+    log.error({ operation: job.operation, module: result.message }, 'the module failed');
+    throw new ModuleFailed(`the module failed: ${result.message}`);
   }
 
   async function tryPin(pin: string, byHand: boolean, threadId?: number): Promise<void> {
-    const end = (await answer(
+    const result = (await response(
       { operation: 'logIn', request: { pin, byHand } },
       LOGIN_MS_MAX,
       threadId,
-    )) as LoginEnd;
-    if (end === 'done') {
+    )) as LoginResult;
+    if (result === 'done') {
       refused.clear();
       enter('ready');
       return;
     }
-    if (end === 'refused') refused.add(pin);
-    throw unavailable(LOGIN_PROBLEMS[end].state, LOGIN_PROBLEMS[end].text);
+    if (result === 'refused') refused.add(pin);
+    throw unavailable(LOGIN_PROBLEMS[result].state, LOGIN_PROBLEMS[result].text);
   }
 
   async function logIn(threadId?: number): Promise<void> {
@@ -141,7 +141,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     for (let attempt = 1; ; attempt++) {
       try {
         if (login) await loggedIn(limitMs);
-        const value = await answer({ operation, request }, limitMs, threadId);
+        const value = await response({ operation, request }, limitMs, threadId);
         if (!WITHOUT_PIN.includes(operation)) enter('ready');
         return value;
       } catch (error) {
@@ -163,7 +163,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     const sessions = { inUse: pool.inUse, max: options.sessionsMax };
     return {
       state,
-      ...(MANY_CAUSES.includes(state) && reason !== null && { missing: reason }),
+      ...(AMBIGUOUS_STATES.includes(state) && reason !== null && { missing: reason }),
       ...known,
       sessions,
     };
@@ -171,7 +171,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
 
   async function status(): Promise<HsmStatus> {
     try {
-      known = (await perform('look', {})) as TokenAndLacks;
+      known = (await perform('look', {})) as TokenInfo;
       await perform('sealingKeys', {}); // Needs the PIN.
     } catch (error) {
       if (!(error instanceof HsmError)) throw error;
@@ -181,7 +181,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     return lastSeen();
   }
 
-  const asked =
+  const forward =
     <Name extends OperationName & keyof HsmPort>(operation: Name, limitMs?: number) =>
     (request: Parameters<HsmPort[Name]>[0]): ReturnType<HsmPort[Name]> =>
       perform(operation, request, limitMs) as ReturnType<HsmPort[Name]>;
@@ -193,8 +193,8 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   ): Promise<unknown> {
     const what = `${operation} ${request.id}`;
     const running =
-      making.get(what) ?? perform(operation, request, limitMs).finally(() => making.delete(what));
-    making.set(what, running);
+      generating.get(what) ?? perform(operation, request, limitMs).finally(() => generating.delete(what));
+    generating.set(what, running);
     return running;
   }
 
@@ -216,30 +216,30 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       );
       return lastSeen();
     },
-    wrappingKey: () => make('wrappingKey', {}, MAKING_MS_MAX) as Promise<Uint8Array>,
-    isTrusted: asked('isTrusted'),
-    ignoredGuard: asked('ignoredGuard'),
+    wrappingKey: () => make('wrappingKey', {}, GENERATE_TIMEOUT_MS) as Promise<Uint8Array>,
+    isTrusted: forward('isTrusted'),
+    ignoredGuard: forward('ignoredGuard'),
     trustedKeys: (request) => perform('trustedKeys', request) as Promise<Uint8Array[]>,
     makeSealingKey: (request) => make('makeSealingKey', request) as Promise<void>,
-    sealingKeys: asked('sealingKeys'),
-    seal: asked('seal'),
-    open: asked('open'),
-    wrapSealingKey: asked('wrapSealingKey'),
+    sealingKeys: forward('sealingKeys'),
+    seal: forward('seal'),
+    open: forward('open'),
+    wrapSealingKey: forward('wrapSealingKey'),
     takeSealingKey: (request) => make('takeSealingKey', request) as Promise<void>,
-    removeSealingKey: asked('removeSealingKey'),
-    generate: (request) => make('generate', request, MAKING_MS_MAX) as Promise<HsmKey>,
-    findKey: asked('findKey'),
-    sign: asked('sign'),
+    removeSealingKey: forward('removeSealingKey'),
+    generate: (request) => make('generate', request, GENERATE_TIMEOUT_MS) as Promise<HsmKey>,
+    findKey: forward('findKey'),
+    sign: forward('sign'),
     async unwrapRsa(request) {
       const startMs = performance.now();
       const { key, byModule } = (await perform('unwrapRsa', request)) as Unwrapped;
       const tookMs = performance.now() - startMs;
-      if (byModule) await wait(ANSWER_STEP_MS - (tookMs % ANSWER_STEP_MS));
+      if (byModule) await wait(RESPONSE_STEP_MS - (tookMs % RESPONSE_STEP_MS));
       return key;
     },
     guard: (request) => perform('guard', request) as Promise<string | null>,
-    deriveSharedSecret: asked('deriveSharedSecret'),
-    remove: asked('remove'),
+    deriveSharedSecret: forward('deriveSharedSecret'),
+    remove: forward('remove'),
   };
 }
 

@@ -16,13 +16,13 @@ const half = (side: number, id: Buffer): Template => [
   { type: pkcs11.CKA_LABEL, value: LABEL },
 ];
 
-interface Recipe {
+interface KeyTemplate {
   readonly mechanism: number;
   readonly publicHalf: Template;
   readonly privateHalf: Template;
 }
 
-function recipesOf(algorithm: KeyAlgorithm): readonly Recipe[] {
+function templatesFor(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
   switch (algorithm.type) {
     case 'rsa':
       return [
@@ -47,7 +47,7 @@ function recipesOf(algorithm: KeyAlgorithm): readonly Recipe[] {
   }
 }
 
-const ecRecipe = (mechanism: number, parameters: Buffer, derives: boolean): Recipe => ({
+const ecRecipe = (mechanism: number, parameters: Buffer, derives: boolean): KeyTemplate => ({
   mechanism,
   publicHalf: [{ type: pkcs11.CKA_EC_PARAMS, value: parameters }],
   privateHalf: [
@@ -61,16 +61,16 @@ export function generate(
   { id: name, algorithm }: { id: string; algorithm: KeyAlgorithm },
 ): HsmKey {
   const id = Buffer.from(name);
-  const recipes = recipesOf(algorithm);
+  const recipes = templatesFor(algorithm);
   const privateHalf = [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }];
-  const there = findWhole(session, half(pkcs11.CKO_PUBLIC_KEY, id), privateHalf);
+  const existing = findWhole(session, half(pkcs11.CKO_PUBLIC_KEY, id), privateHalf);
   // Of two private keys with one id, either would sign.
-  if (!there && findObjects(session, privateHalf).length > 0)
+  if (!existing && findObjects(session, privateHalf).length > 0)
     throw new HsmError(
       'wrong-key-type',
       `the token has a private key ${name} already, without its public half`,
     );
-  const publicHalf = there ?? firstThatWorks(recipes, (recipe) => makePair(session, id, recipe));
+  const publicHalf = existing ?? firstThatWorks(recipes, (recipe) => makePair(session, id, recipe));
   const { label: token, serial } = session.token;
   return { publicKey: publicKeyOf(session, publicHalf), uri: keyUri({ token, serial, id }) };
 }
@@ -91,24 +91,24 @@ export function findWhole(session: TokenSession, publicHalf: Template, privateHa
 }
 
 /** Modules differ in how they want a curve named. */
-function firstThatWorks<T>(ways: readonly T[], attempt: (way: T) => Handle): Handle {
-  for (const [index, way] of ways.entries()) {
+function firstThatWorks<T>(variants: readonly T[], attempt: (variant: T) => Handle): Handle {
+  for (const [index, variant] of variants.entries()) {
     try {
-      return attempt(way);
+      return attempt(variant);
     } catch (error) {
-      const mayBeTheWay = [
+      const retryable = [
         CKR_CURVE_NOT_SUPPORTED,
         pkcs11.CKR_ATTRIBUTE_VALUE_INVALID,
         pkcs11.CKR_GENERAL_ERROR,
       ];
-      if (index === ways.length - 1 || !mayBeTheWay.includes(rvOf(error) ?? -1)) throw error;
+      if (index === variants.length - 1 || !retryable.includes(rvOf(error) ?? -1)) throw error;
     }
   }
   throw new Error('no way to make a key');
 }
 
-function makePair({ p11, handle }: TokenSession, id: Buffer, recipe: Recipe): Handle {
-  const made = p11.C_GenerateKeyPair(
+function makePair({ p11, handle }: TokenSession, id: Buffer, recipe: KeyTemplate): Handle {
+  const created = p11.C_GenerateKeyPair(
     handle,
     { mechanism: recipe.mechanism },
     [
@@ -126,7 +126,7 @@ function makePair({ p11, handle }: TokenSession, id: Buffer, recipe: Recipe): Ha
       ...recipe.privateHalf,
     ],
   );
-  return made.publicKey;
+  return created.publicKey;
 }
 
 function templateOf(uri: string): Template {

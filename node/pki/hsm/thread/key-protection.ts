@@ -8,13 +8,13 @@ import type { KeyGuard } from '#node/pki/hsm/port.ts';
 import { guardedAttributes, OAEP, sealingKey, wrappingHalf, wrappingKey } from './sealing-keys.ts';
 import { attributesOf, findObject, rvOf, type TokenSession } from './token-session.ts';
 
-const GIVEN_AWAY: Readonly<Record<KeyGuard, string>> = {
+const LEAK_MESSAGES: Readonly<Record<KeyGuard, string>> = {
   CKA_SENSITIVE: 'the token tells the key in clear',
   CKA_WRAP_WITH_TRUSTED: 'the token wraps the key for any other key, trusted or not',
 };
 
 /** These say nothing about what the token allows. */
-const PASSING: readonly number[] = [
+const TRANSIENT_ERRORS: readonly number[] = [
   pkcs11.CKR_DEVICE_REMOVED,
   pkcs11.CKR_TOKEN_NOT_PRESENT,
   pkcs11.CKR_SESSION_HANDLE_INVALID,
@@ -25,7 +25,7 @@ const PASSING: readonly number[] = [
 /** Null when it does; else what it gave away. */
 export function guard(session: TokenSession, { id }: { id: string }): string | null {
   const ignored = ignoredFor(session, findObject(session, sealingKey(id), `sealing key ${id}`));
-  return ignored && GIVEN_AWAY[ignored];
+  return ignored && LEAK_MESSAGES[ignored];
 }
 
 /** As `HsmPort.ignoredGuard`. */
@@ -61,12 +61,12 @@ function ignoredFor(session: TokenSession, key: Handle): KeyGuard | null {
   wrappingKey(session); // Made here, and trusted by nobody.
   const untrusted = findObject(session, wrappingHalf(pkcs11.CKO_PUBLIC_KEY), 'wrapping key');
   if (!refuses(() => attributesOf(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
-  const ways = [
+  const variants = [
     () => wrapByNewKey(session, key),
     () => p11.C_WrapKey(handle, OAEP, untrusted, key, Buffer.alloc(1024)),
     () => p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_RSA_PKCS }, untrusted, key, Buffer.alloc(1024)),
   ];
-  if (!ways.every(refuses)) return 'CKA_WRAP_WITH_TRUSTED';
+  if (!variants.every(refuses)) return 'CKA_WRAP_WITH_TRUSTED';
   // A token that has gone meanwhile refuses everything: this throws then.
   for (const object of [key, untrusted]) attributesOf(session, object, [pkcs11.CKA_LABEL]);
   return null;
@@ -92,7 +92,7 @@ function refuses(attempt: () => unknown): boolean {
     return false;
   } catch (error) {
     const rv = rvOf(error);
-    if (rv === null || PASSING.includes(rv)) throw error;
+    if (rv === null || TRANSIENT_ERRORS.includes(rv)) throw error;
     return true;
   }
 }

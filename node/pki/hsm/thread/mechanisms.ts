@@ -4,52 +4,56 @@ import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import { CKM_EDDSA } from './constants.ts';
 import { rvOf, type TokenSession } from './token-session.ts';
 
-interface Need {
+interface Requirement {
   readonly name: string;
   readonly mechanism: number;
   /** CKF_… of C_GetMechanismInfo. */
   readonly flag: number;
 }
 
-const need = (name: string, mechanism: number, flag: number): Need => ({ name, mechanism, flag });
+const requirement = (name: string, mechanism: number, flag: number): Requirement => ({
+  name,
+  mechanism,
+  flag,
+});
 
 /** Each use with the ways to it; each way with all that it takes. */
-const USES: Readonly<Record<HsmUse, readonly (readonly Need[])[]>> = {
+const USES: Readonly<Record<HsmUse, readonly (readonly Requirement[])[]>> = {
   seal: [
     [
-      need('CKM_AES_KEY_GEN', pkcs11.CKM_AES_KEY_GEN, pkcs11.CKF_GENERATE),
-      need('CKM_AES_CBC', pkcs11.CKM_AES_CBC, pkcs11.CKF_ENCRYPT),
+      requirement('CKM_AES_KEY_GEN', pkcs11.CKM_AES_KEY_GEN, pkcs11.CKF_GENERATE),
+      requirement('CKM_AES_CBC', pkcs11.CKM_AES_CBC, pkcs11.CKF_ENCRYPT),
     ],
   ],
   'move-sealing-key': [
     [
-      need('CKM_RSA_PKCS_OAEP (wrap)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_WRAP),
-      need('CKM_RSA_PKCS_OAEP (unwrap)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_UNWRAP),
+      requirement('CKM_RSA_PKCS_OAEP (wrap)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_WRAP),
+      requirement('CKM_RSA_PKCS_OAEP (unwrap)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_UNWRAP),
     ],
   ],
-  'rsa-sign': [[need('CKM_RSA_PKCS (sign)', pkcs11.CKM_RSA_PKCS, pkcs11.CKF_SIGN)]],
-  'rsa-pss-sign': [[need('CKM_RSA_PKCS_PSS', pkcs11.CKM_RSA_PKCS_PSS, pkcs11.CKF_SIGN)]],
+  'rsa-sign': [[requirement('CKM_RSA_PKCS (sign)', pkcs11.CKM_RSA_PKCS, pkcs11.CKF_SIGN)]],
+  'rsa-pss-sign': [[requirement('CKM_RSA_PKCS_PSS', pkcs11.CKM_RSA_PKCS_PSS, pkcs11.CKF_SIGN)]],
   'rsa-decrypt': [
-    [need('CKM_RSA_X_509 (decrypt)', pkcs11.CKM_RSA_X_509, pkcs11.CKF_DECRYPT)],
+    [requirement('CKM_RSA_X_509 (decrypt)', pkcs11.CKM_RSA_X_509, pkcs11.CKF_DECRYPT)],
     [
-      need('CKM_RSA_PKCS (decrypt)', pkcs11.CKM_RSA_PKCS, pkcs11.CKF_DECRYPT),
-      need('CKM_RSA_PKCS_OAEP (decrypt)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_DECRYPT),
+      requirement('CKM_RSA_PKCS (decrypt)', pkcs11.CKM_RSA_PKCS, pkcs11.CKF_DECRYPT),
+      requirement('CKM_RSA_PKCS_OAEP (decrypt)', pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.CKF_DECRYPT),
     ],
   ],
-  'ecdsa-sign': [[need('CKM_ECDSA', pkcs11.CKM_ECDSA, pkcs11.CKF_SIGN)]],
-  ecdh: [[need('CKM_ECDH1_DERIVE', pkcs11.CKM_ECDH1_DERIVE, pkcs11.CKF_DERIVE)]],
-  'ed25519-sign': [[need('CKM_EDDSA', CKM_EDDSA, pkcs11.CKF_SIGN)]],
+  'ecdsa-sign': [[requirement('CKM_ECDSA', pkcs11.CKM_ECDSA, pkcs11.CKF_SIGN)]],
+  ecdh: [[requirement('CKM_ECDH1_DERIVE', pkcs11.CKM_ECDH1_DERIVE, pkcs11.CKF_DERIVE)]],
+  'ed25519-sign': [[requirement('CKM_EDDSA', CKM_EDDSA, pkcs11.CKF_SIGN)]],
 };
 
-export function lacksOf(session: TokenSession): HsmStatus['lacks'] {
+export function missingMechanisms(session: TokenSession): HsmStatus['lacks'] {
   return (Object.keys(USES) as HsmUse[]).flatMap((use) => {
-    const missing = USES[use].map((way) => way.find((one) => !has(session, one)));
+    const missing = USES[use].map((variant) => variant.find((item) => !has(session, item)));
     const [first] = missing;
     return first && missing.every(Boolean) ? [{ use, mechanism: first.name }] : [];
   });
 }
 
-export function has(session: TokenSession, { mechanism, flag }: Omit<Need, 'name'>): boolean {
+export function has(session: TokenSession, { mechanism, flag }: Omit<Requirement, 'name'>): boolean {
   const flags = session.mechanisms.get(mechanism) ?? flagsOf(session, mechanism);
   session.mechanisms.set(mechanism, flags);
   return (flags & flag) !== 0;

@@ -5,7 +5,7 @@ import type { HsmStatus } from '#node/pki/hsm/port.ts';
 import { deriveSharedSecret, unwrapRsa } from './decrypt.ts';
 import { findKey, generate, remove } from './key-pairs.ts';
 import { guard, ignoredGuard } from './key-protection.ts';
-import { lacksOf } from './mechanisms.ts';
+import { missingMechanisms } from './mechanisms.ts';
 import {
   isTrusted,
   makeSealingKey,
@@ -22,12 +22,12 @@ import { sign } from './sign.ts';
 import type { TokenSession } from './token-session.ts';
 import { isLoggedIn, rvOf } from './token-session.ts';
 
-export type TokenAndLacks = Pick<HsmStatus, 'token' | 'lacks'>;
+export type TokenInfo = Pick<HsmStatus, 'token' | 'lacks'>;
 
 /** Needs no PIN. */
-function look(session: TokenSession): TokenAndLacks {
+function look(session: TokenSession): TokenInfo {
   const { flags: _, ...token } = session.token;
-  return { token, lacks: lacksOf(session) };
+  return { token, lacks: missingMechanisms(session) };
 }
 
 export const OPERATIONS = {
@@ -56,12 +56,12 @@ export type OperationName = keyof typeof OPERATIONS;
 
 // One attempt to log in. Whether there may be another is for pin.ts to say: tokens lock themselves after three wrong PINs.
 
-export type LoginEnd = 'done' | 'refused' | 'locked' | 'last-try';
+export type LoginResult = 'done' | 'refused' | 'locked' | 'last-try';
 
 const WRONG = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE];
 
 /** `byHand`: a person has just typed it. Nobody but a person uses up the last try that a token has left. */
-export function logIn(session: TokenSession, { pin, byHand }: { pin: string; byHand: boolean }): LoginEnd {
+export function logIn(session: TokenSession, { pin, byHand }: { pin: string; byHand: boolean }): LoginResult {
   const { p11, handle, slot } = session;
   if (isLoggedIn(session)) {
     if (!byHand) return 'done';

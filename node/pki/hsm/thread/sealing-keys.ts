@@ -70,11 +70,11 @@ const sealingAttributes = (id: string): Template => [
   ...guardedAttributes,
 ];
 
-const isThere = (session: TokenSession, id: string): boolean =>
+const exists = (session: TokenSession, id: string): boolean =>
   findObjects(session, sealingKey(id)).length > 0;
 
 export function makeSealingKey(session: TokenSession, { id }: { id: string }): void {
-  if (isThere(session, id)) return;
+  if (exists(session, id)) return;
   const { p11, handle } = session;
   const length = { type: pkcs11.CKA_VALUE_LEN, value: KEY_BYTES };
   p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [...sealingAttributes(id), length]);
@@ -139,11 +139,11 @@ export function wrappingKey(session: TokenSession): Buffer {
   const { p11, handle } = session;
   const publicHalf = wrappingHalf(pkcs11.CKO_PUBLIC_KEY);
   // Without a login nobody sees whether the private half is still there.
-  const there = isLoggedIn(session)
+  const existing = isLoggedIn(session)
     ? findWhole(session, publicHalf, wrappingHalf(pkcs11.CKO_PRIVATE_KEY))
     : findObjects(session, publicHalf)[0];
-  if (there) return publicKeyOf(session, there);
-  const made = p11.C_GenerateKeyPair(
+  if (existing) return publicKeyOf(session, existing);
+  const created = p11.C_GenerateKeyPair(
     handle,
     { mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN },
     [
@@ -166,7 +166,7 @@ export function wrappingKey(session: TokenSession): Buffer {
       { type: pkcs11.CKA_SIGN, value: false },
     ],
   );
-  return publicKeyOf(session, made.publicKey);
+  return publicKeyOf(session, created.publicKey);
 }
 
 const trustedKey = (spki: Uint8Array): Template => [
@@ -213,7 +213,7 @@ export function wrapSealingKey(
 }
 
 /** What a module says of octets that were not wrapped for it; SoftHSM has only the general one. */
-const NOT_FOR_US = [
+const UNWRAP_ERRORS = [
   pkcs11.CKR_WRAPPED_KEY_INVALID,
   pkcs11.CKR_WRAPPED_KEY_LEN_RANGE,
   pkcs11.CKR_ENCRYPTED_DATA_INVALID,
@@ -225,7 +225,7 @@ export function takeSealingKey(
   session: TokenSession,
   { id, wrapped }: { id: string; wrapped: Uint8Array },
 ): void {
-  if (isThere(session, id)) return;
+  if (exists(session, id)) return;
   const { p11, handle } = session;
   // There are several when somebody has deleted a public half, or two gateways made the pair in one token at the same time.
   const halves = findObjects(session, wrappingHalf(pkcs11.CKO_PRIVATE_KEY));
@@ -235,7 +235,7 @@ export function takeSealingKey(
       p11.C_UnwrapKey(handle, OAEP, half, Buffer.from(wrapped), sealingAttributes(id));
       return;
     } catch (error) {
-      if (!NOT_FOR_US.includes(rvOf(error) ?? -1)) throw error;
+      if (!UNWRAP_ERRORS.includes(rvOf(error) ?? -1)) throw error;
     }
   }
   throw new HsmError('malformed', 'the key was not wrapped for this token');

@@ -33,7 +33,7 @@ export interface ThreadJob {
   readonly request: unknown;
 }
 
-export type ThreadAnswer =
+export type ThreadResult =
   | { readonly kind: 'done'; readonly value: unknown }
   | { readonly kind: 'refused'; readonly code: HsmErrorCode; readonly message: string }
   | { readonly kind: 'log-in'; readonly threadId: number }
@@ -43,7 +43,7 @@ export type ThreadAnswer =
   | { readonly kind: 'failed'; readonly message: string };
 
 /** After these the session is of no use, or the handles that are known by it. */
-const LOST: readonly number[] = [
+const SESSION_LOST_ERRORS: readonly number[] = [
   pkcs11.CKR_SESSION_HANDLE_INVALID,
   pkcs11.CKR_SESSION_CLOSED,
   pkcs11.CKR_OBJECT_HANDLE_INVALID,
@@ -57,7 +57,7 @@ const LOST: readonly number[] = [
   pkcs11.CKR_OPERATION_ACTIVE, // A fault in the middle of an operation has left it open.
 ];
 /** Of a token that is away, when the session is opened. */
-const AWAY: readonly number[] = [
+const TOKEN_ABSENT_ERRORS: readonly number[] = [
   pkcs11.CKR_DEVICE_REMOVED,
   pkcs11.CKR_DEVICE_ERROR,
   pkcs11.CKR_TOKEN_NOT_PRESENT,
@@ -77,7 +77,7 @@ const WRONG_KEY: readonly number[] = [
 ];
 
 /** Of errors that an administrator can mend. */
-const MEANINGS: Readonly<Record<number, string>> = {
+const ERROR_HINTS: Readonly<Record<number, string>> = {
   [pkcs11.CKR_SESSION_READ_ONLY]: 'the token is write-protected',
   [pkcs11.CKR_TOKEN_WRITE_PROTECTED]: 'the token is write-protected',
   [pkcs11.CKR_DEVICE_MEMORY]: 'the token is full',
@@ -87,7 +87,7 @@ const MEANINGS: Readonly<Record<number, string>> = {
 };
 
 /** Their answer says that the token has a key for good. A login rewrites the file that all keys of a SoftHSM token depend on. */
-const LASTING: readonly ThreadJob['operation'][] = [
+const PERSISTENT_OPERATIONS: readonly ThreadJob['operation'][] = [
   'logIn',
   'wrappingKey',
   'makeSealingKey',
@@ -140,18 +140,18 @@ function isSurelyPublic(): boolean {
   }
 }
 
-function perform({ operation, request }: ThreadJob): ThreadAnswer {
+function perform({ operation, request }: ThreadJob): ThreadResult {
   if (operation === 'finalize') {
     finalize();
     return { kind: 'done', value: null };
   }
   session ??= open();
   const value = (operation === 'logIn' ? logIn : OPERATIONS[operation])(session, request as never);
-  if (LASTING.includes(operation)) syncSoftHsm(session.token);
+  if (PERSISTENT_OPERATIONS.includes(operation)) syncSoftHsm(session.token);
   return { kind: 'done', value };
 }
 
-function answerTo(job: ThreadJob): ThreadAnswer {
+function runJob(job: ThreadJob): ThreadResult {
   for (let attempt = 1; ; attempt++) {
     try {
       return perform(job);
@@ -161,26 +161,26 @@ function answerTo(job: ThreadJob): ThreadAnswer {
       if (error instanceof TokenAbsent) return { kind: 'absent', message: error.message };
       if (error instanceof HsmError) return { kind: 'refused', code: error.code, message: error.message };
       if (rv === null) return { kind: 'failed', message: (error as Error).message };
-      const word = (error as Error).message;
+      const message = (error as Error).message;
       if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'log-in', threadId };
       if (rv === pkcs11.CKR_SESSION_COUNT)
-        return { kind: 'no-session', message: `other programs have all sessions of the token (${word})` };
+        return { kind: 'no-session', message: `other programs have all sessions of the token (${message})` };
       if (NOT_SUPPORTED.includes(rv))
-        return { kind: 'refused', code: 'not-supported', message: `the module cannot do this: ${word}` };
+        return { kind: 'refused', code: 'not-supported', message: `the module cannot do this: ${message}` };
       if (WRONG_KEY.includes(rv))
-        return { kind: 'refused', code: 'wrong-key-type', message: `the key cannot do this: ${word}` };
+        return { kind: 'refused', code: 'wrong-key-type', message: `the key cannot do this: ${message}` };
       // NSS says CKR_HOST_MEMORY of a key whose login has ended.
       const lacksLogin = job.operation !== 'logIn' && job.operation !== 'look' && isSurelyPublic();
       forget();
-      if (attempt === 1 && LOST.includes(rv)) continue;
-      if (lacksLogin && !AWAY.includes(rv)) return { kind: 'log-in', threadId };
-      return AWAY.includes(rv)
-        ? { kind: 'absent', message: `the token does not answer: ${word}` }
-        : { kind: 'failed', message: MEANINGS[rv] ? `${MEANINGS[rv]} (${word})` : word };
+      if (attempt === 1 && SESSION_LOST_ERRORS.includes(rv)) continue;
+      if (lacksLogin && !TOKEN_ABSENT_ERRORS.includes(rv)) return { kind: 'log-in', threadId };
+      return TOKEN_ABSENT_ERRORS.includes(rv)
+        ? { kind: 'absent', message: `the token does not answer: ${message}` }
+        : { kind: 'failed', message: ERROR_HINTS[rv] ? `${ERROR_HINTS[rv]} (${message})` : message };
     }
   }
 }
 
 parentPort?.on('message', (job: ThreadJob) => {
-  parentPort?.postMessage(answerTo(job));
+  parentPort?.postMessage(runJob(job));
 });

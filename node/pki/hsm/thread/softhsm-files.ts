@@ -12,7 +12,7 @@ const RECENT_MS = 10 * 60_000;
 /** Within so long a file may change once more and show the same time. */
 const TICK_MS = 2000;
 /** Of other users' tokens in the same folder, and of objects that were destroyed a moment ago. */
-const NOT_OURS = ['EACCES', 'ENOENT'];
+const IGNORED_ERRORS = ['EACCES', 'ENOENT'];
 
 /** When each recent file was changed, as this thread has synced it. */
 const synced = new Map<string, number>();
@@ -52,6 +52,6 @@ function syncRecent(path: string, sinceMs: number): void {
       closeSync(file);
     }
   } catch (error) {
-    if (!NOT_OURS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    if (!IGNORED_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   }
 }

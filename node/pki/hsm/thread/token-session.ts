@@ -33,7 +33,7 @@ export interface TokenFacts {
 export class TokenAbsent extends Error {}
 
 /** The library cannot be loaded, or does not start. */
-export class ModuleUnfit extends Error {}
+export class ModuleLoadError extends Error {}
 
 export interface PrivateKey {
   readonly handle: Handle;
@@ -63,7 +63,9 @@ export function loadModule(path: string): PKCS11 {
   try {
     p11.load(path);
   } catch (error) {
-    throw new ModuleUnfit(`hsm.module cannot be loaded as a PKCS#11 library (${(error as Error).message})`);
+    throw new ModuleLoadError(
+      `hsm.module cannot be loaded as a PKCS#11 library (${(error as Error).message})`,
+    );
   }
   return p11;
 }
@@ -90,7 +92,7 @@ function initialize(p11: PKCS11): void {
     p11.C_Initialize({ flags: pkcs11.CKF_OS_LOCKING_OK }); // Several threads use it.
   } catch (error) {
     if (rvOf(error) === pkcs11.CKR_ARGUMENTS_BAD)
-      throw new ModuleUnfit(
+      throw new ModuleLoadError(
         'the library does not start (CKR_ARGUMENTS_BAD): its own settings are missing, or it wants parameters, as NSS does, and Sealgate gives none',
       );
     if (rvOf(error) !== pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) throw error;
@@ -101,23 +103,23 @@ function initialize(p11: PKCS11): void {
 const asCompared = (text: string): string => text.normalize('NFC');
 
 function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: TokenFacts } {
-  const wanted = asCompared(token.trimEnd());
+  const requested = asCompared(token.trimEnd());
   const all = p11.C_GetSlotList(true).flatMap((slot) => {
     const token = factsOf(p11, slot);
     return token === null ? [] : [{ slot, token }];
   });
-  const named = all.filter(({ token }) => [token.label, token.serial].includes(wanted));
+  const named = all.filter(({ token }) => [token.label, token.serial].includes(requested));
   const [first, second] = named;
   if (!first) {
     const labels = all.map(({ token }) => `"${token.label}"`).join(', ') || 'none';
     throw new TokenAbsent(
-      `the module has no token with the label or serial number "${wanted}"; it has ${labels}`,
+      `the module has no token with the label or serial number "${requested}"; it has ${labels}`,
     );
   }
   if (second) {
     const serials = named.map(({ token }) => token.serial).join(', ');
     throw new TokenAbsent(
-      `two tokens are called "${wanted}": name the one by its serial number (${serials})`,
+      `two tokens are called "${requested}": name the one by its serial number (${serials})`,
     );
   }
   return first;

@@ -14,7 +14,7 @@ import { syncSoftHsm } from './softhsm-files.ts';
 import {
   findObjects,
   loadModule,
-  ModuleUnfit,
+  ModuleLoadError,
   openSession,
   rvOf,
   TokenAbsent,
@@ -57,7 +57,7 @@ export function trustKey(choice: TokenChoice, soPin: string, spki: Uint8Array): 
 export function distrustKey(choice: TokenChoice, soPin: string, sha256: string): boolean {
   return asOfficer(choice, soPin, (session) => {
     const named = trustedObjects(session).filter(
-      (one) => keyFingerprint(publicKeyOf(session, one)) === sha256,
+      (item) => keyFingerprint(publicKeyOf(session, item)) === sha256,
     );
     for (const object of named) session.p11.C_DestroyObject(session.handle, object);
     return named.length > 0;
@@ -77,14 +77,14 @@ function asOfficer<T>(choice: TokenChoice, soPin: string, act: (session: TokenSe
       syncSoftHsm(session.token);
     }
   } catch (error) {
-    if (error instanceof TokenAbsent || error instanceof ModuleUnfit)
+    if (error instanceof TokenAbsent || error instanceof ModuleLoadError)
       throw new HsmError('unavailable', error.message);
     if (rvOf(error) === null) throw error;
-    const word = (error as Error).message;
+    const message = (error as Error).message;
     const isPin = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(
       rvOf(error)!,
     );
     const what = isPin ? 'the PIN of the security officer' : 'this';
-    throw new HsmError('unavailable', `the token has refused ${what}: ${word}`);
+    throw new HsmError('unavailable', `the token has refused ${what}: ${message}`);
   }
 }

@@ -10,27 +10,28 @@ import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import { openWithPrivateKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { TOKEN_KEY_ID_BYTES, type TokenKey, type TokenKeys } from './token-keys.ts';
-import { CLUSTER_KEY_BYTES, OctetKey } from './wrapping.ts';
+import { CLUSTER_KEY_BYTES, SoftwareClusterKey } from './wrapping.ts';
 
-const OCTETS_ONLY = 2;
+const SOFTWARE_ONLY = 2;
 const MIXED = 3;
 const ENTRY = { octets: 1, token: 2 } as const;
 export const CLUSTER_KEYS_MAX = 16; // Values are wrapped anew with each replacement; older keys open what a slow gateway wrapped.
 
-export type SomeClusterKey = OctetKey | TokenKey;
+export type AnyClusterKey = SoftwareClusterKey | TokenKey;
 
 /** `giver`: the gateway that does it. */
 export async function sealClusterKeys(
   holder: ClusterKeyHolder,
-  keys: readonly SomeClusterKey[],
+  keys: readonly AnyClusterKey[],
   giver: string,
 ): Promise<Buffer> {
   if (keys.length === 0 || keys.length > CLUSTER_KEYS_MAX)
     throw new RangeError(`${keys.length} cluster keys`);
-  const plain = keys.every((key) => key instanceof OctetKey);
-  const parts: Uint8Array[] = [Buffer.from([plain ? OCTETS_ONLY : MIXED, keys.length])];
+  const plain = keys.every((key) => key instanceof SoftwareClusterKey);
+  const parts: Uint8Array[] = [Buffer.from([plain ? SOFTWARE_ONLY : MIXED, keys.length])];
   for (const key of keys) {
-    if (key instanceof OctetKey) parts.push(...(plain ? [] : [Buffer.from([ENTRY.octets])]), key.octets);
+    if (key instanceof SoftwareClusterKey)
+      parts.push(...(plain ? [] : [Buffer.from([ENTRY.octets])]), key.octets);
     else parts.push(await tokenEntry(holder, key, giver));
   }
   const inside = Buffer.concat(parts);
@@ -57,27 +58,27 @@ export function openClusterKeys(
   nodeKey: KeyObject,
   tokens: TokenKeys | null,
   sealed: Uint8Array,
-): SomeClusterKey[] {
+): AnyClusterKey[] {
   let inside: Buffer;
   try {
     inside = openWithPrivateKey(nodeKey, sealed);
   } catch {
     throw new KeysError('unavailable', `the cluster key of ${node} is not sealed to this gateway's node key`);
   }
-  if (inside.length === CLUSTER_KEY_BYTES) return [new OctetKey(inside)];
+  if (inside.length === CLUSTER_KEY_BYTES) return [new SoftwareClusterKey(inside)];
   const [form, count = 0] = inside;
   const reader = new BoxReader(node, inside.subarray(2));
   const keys = Array.from({ length: count }, () => {
-    if (form === OCTETS_ONLY) return new OctetKey(reader.take(CLUSTER_KEY_BYTES));
+    if (form === SOFTWARE_ONLY) return new SoftwareClusterKey(reader.take(CLUSTER_KEY_BYTES));
     if (form === MIXED) return readEntry(reader, node, tokens);
     return reader.fail();
   });
   return keys.length > 0 && reader.isAtEnd ? keys : reader.fail();
 }
 
-function readEntry(reader: BoxReader, node: string, tokens: TokenKeys | null): SomeClusterKey {
+function readEntry(reader: BoxReader, node: string, tokens: TokenKeys | null): AnyClusterKey {
   const [kind] = reader.take(1);
-  if (kind === ENTRY.octets) return new OctetKey(reader.take(CLUSTER_KEY_BYTES));
+  if (kind === ENTRY.octets) return new SoftwareClusterKey(reader.take(CLUSTER_KEY_BYTES));
   if (kind !== ENTRY.token) return reader.fail();
   const id = reader.take(TOKEN_KEY_ID_BYTES).toString('hex');
   const wrapped = reader.take(reader.take(2).readUInt16BE());

@@ -10,9 +10,9 @@ import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
-import { openClusterKeys, type SomeClusterKey, sealClusterKeys } from './cluster-key-box.ts';
+import { type AnyClusterKey, openClusterKeys, sealClusterKeys } from './cluster-key-box.ts';
 import { TokenKey, type TokenKeys } from './token-keys.ts';
-import { CLUSTER_KEY_BYTES, OctetKey } from './wrapping.ts';
+import { CLUSTER_KEY_BYTES, SoftwareClusterKey } from './wrapping.ts';
 
 export const clusterKeyName = (node: string): string => `cluster-key/${node}`;
 
@@ -20,7 +20,7 @@ export const clusterKeyName = (node: string): string => `cluster-key/${node}`;
 export const forgetReplaced = (vault: Pick<VaultPort, 'delete'>, node: string): Promise<void> =>
   vault.delete(`${clusterKeyName(node)}/before`);
 
-interface KeyParts {
+interface ClusterKeyDeps {
   readonly vault: Pick<VaultPort, 'get' | 'put' | 'replace' | 'delete'>;
   readonly node: string;
   readonly nodeKey: KeyObject;
@@ -29,15 +29,15 @@ interface KeyParts {
 }
 
 export class ClusterKey {
-  readonly #holder: KeyParts;
-  #keys: readonly SomeClusterKey[];
+  readonly #deps: ClusterKeyDeps;
+  #keys: readonly AnyClusterKey[];
   /** The box that has nothing left to be taken. */
   #settled: Buffer | null = null;
   /** The last one of `make`. */
-  #made: { readonly purpose: string; readonly key: SomeClusterKey } | null = null;
+  #made: { readonly purpose: string; readonly key: AnyClusterKey } | null = null;
 
-  private constructor(holder: KeyParts, keys: readonly SomeClusterKey[]) {
-    this.#holder = holder;
+  private constructor(holder: ClusterKeyDeps, keys: readonly AnyClusterKey[]) {
+    this.#deps = holder;
     this.#keys = keys;
   }
 
@@ -45,7 +45,7 @@ export class ClusterKey {
    * Opens this gateway's keys. Where the vault has none they are made, which only a gateway on its own may do
    * (`mayMake`): in a cluster another gateway gives them, and until then the answer is `unavailable`.
    */
-  static async load(holder: KeyParts, mayMake: boolean): Promise<ClusterKey> {
+  static async load(holder: ClusterKeyDeps, mayMake: boolean): Promise<ClusterKey> {
     const { vault, node, nodeKey, tokens } = holder;
     const name = clusterKeyName(node);
     let sealed = await vault.get(name);
@@ -60,7 +60,7 @@ export class ClusterKey {
   }
 
   /** The wrapping key first. */
-  get keys(): readonly SomeClusterKey[] {
+  get keys(): readonly AnyClusterKey[] {
     return this.#keys;
   }
 
@@ -73,30 +73,30 @@ export class ClusterKey {
    * A new one that wraps nothing yet; for the same purpose the same again. What could not be given to all is tried every few seconds:
    * a key for each attempt would fill the token, and push the keys out of the boxes that still open something.
    */
-  async make(home: KeyHome, purpose: string): Promise<SomeClusterKey> {
+  async make(home: KeyHome, purpose: string): Promise<AnyClusterKey> {
     const key = (await this.#madeFor(purpose)) ?? (await this.#makeNew(home));
     this.#made = { purpose, key };
-    await tryOut(key);
+    await selfTest(key);
     return key;
   }
 
-  async #madeFor(purpose: string): Promise<SomeClusterKey | null> {
+  async #madeFor(purpose: string): Promise<AnyClusterKey | null> {
     if (!this.#made || this.#made.purpose !== purpose) return null;
     const { key } = this.#made;
     if (key.id === this.#wrapping.id) return null;
-    return key instanceof OctetKey || (await key.isHere()) ? key : null;
+    return key instanceof SoftwareClusterKey || (await key.isHere()) ? key : null;
   }
 
-  async #makeNew(home: KeyHome): Promise<SomeClusterKey> {
-    if (home === 'software') return new OctetKey(randomBytes(CLUSTER_KEY_BYTES));
-    const { tokens } = this.#holder;
+  async #makeNew(home: KeyHome): Promise<AnyClusterKey> {
+    if (home === 'software') return new SoftwareClusterKey(randomBytes(CLUSTER_KEY_BYTES));
+    const { tokens } = this.#deps;
     if (!tokens) throw new KeysError('unavailable', 'the settings of this gateway name no security module');
     return tokens.make();
   }
 
   /** Reads the box again: another gateway may have replaced the key since. */
   async refresh(): Promise<void> {
-    const { vault, node, nodeKey, tokens } = this.#holder;
+    const { vault, node, nodeKey, tokens } = this.#deps;
     const sealed = await vault.get(clusterKeyName(node));
     if (!sealed)
       throw new KeysError('unavailable', 'the cluster key of this gateway is no longer in the vault');
@@ -108,7 +108,7 @@ export class ClusterKey {
    * the PIN could make a key of it that the token does not guard. False: the token lacks a key, and it must be given again.
    */
   async settle(): Promise<boolean> {
-    const { vault, node, nodeKey, tokens } = this.#holder;
+    const { vault, node, nodeKey, tokens } = this.#deps;
     const name = clusterKeyName(node);
     const sealed = await vault.get(name);
     if (!sealed || !tokens || this.#settled?.equals(sealed)) return true;
@@ -116,7 +116,7 @@ export class ClusterKey {
     const inToken = keys.filter((key) => key instanceof TokenKey);
     for (const key of inToken) if (!(await key.isHere())) return false;
     if (inToken.some((key) => key.isWrapped)) {
-      const tokenKey = await tokens.asking((hsm) => hsm.wrappingKey({}));
+      const tokenKey = await tokens.call((hsm) => hsm.wrappingKey({}));
       const own = { node, nodeKey: rawPublicKey(createPublicKey(nodeKey)), tokenKey };
       // Another gateway may have given newer ones meanwhile: then the next look does it.
       if (!(await vault.replace(name, sealed, await sealClusterKeys(own, keys, node)))) return true;
@@ -130,8 +130,8 @@ export class ClusterKey {
    * Gives gateways these keys, the wrapping one first. Done again it is the same. Nothing is written when a token gives the keys to
    * one of them not, as to one that it does not trust yet.
    */
-  async give(holders: readonly ClusterKeyHolder[], keys: readonly SomeClusterKey[]): Promise<void> {
-    const { vault, node } = this.#holder;
+  async give(holders: readonly ClusterKeyHolder[], keys: readonly AnyClusterKey[]): Promise<void> {
+    const { vault, node } = this.#deps;
     const boxes = new Map<string, Buffer>();
     for (const holder of holders)
       boxes.set(clusterKeyName(holder.node), await sealClusterKeys(holder, keys, node));
@@ -165,7 +165,7 @@ export class ClusterKey {
     for (const key of this.#keys) key.forget();
   }
 
-  get #wrapping(): SomeClusterKey {
+  get #wrapping(): AnyClusterKey {
     return this.#keys[0]!;
   }
 
@@ -179,7 +179,7 @@ export class ClusterKey {
 }
 
 /** Before anything depends on it: a token may make a key, and not be able to use it. */
-async function tryOut(key: SomeClusterKey): Promise<void> {
+async function selfTest(key: AnyClusterKey): Promise<void> {
   const secret = randomBytes(CLUSTER_KEY_BYTES);
   const opened = await key.unwrap('try', await key.wrap('try', secret));
   if (!opened?.equals(secret))

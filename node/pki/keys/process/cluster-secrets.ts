@@ -58,11 +58,11 @@ export class SealingKeys {
   /** Reads what other gateways have begun; `series`: one that must be there, though it may not have been told here yet. */
   async refresh(series: number): Promise<void> {
     const all = new Set([...(await this.#vaultKeys.series(this.#name)), FIRST_SERIES, series]);
-    for (const one of all) {
-      if (this.#keys.has(one)) continue;
-      const pkcs8 = await this.#vaultKeys.existing(nameOfSeries(this.#name, one));
+    for (const item of all) {
+      if (this.#keys.has(item)) continue;
+      const pkcs8 = await this.#vaultKeys.existing(nameOfSeries(this.#name, item));
       if (!pkcs8) continue;
-      this.#keys.set(one, boxPrivateKey(pkcs8));
+      this.#keys.set(item, boxPrivateKey(pkcs8));
       pkcs8.fill(0);
     }
   }
@@ -160,11 +160,11 @@ export class ClusterSecrets {
     await this.spool.refresh(series);
     await this.decisions.refresh(series);
     const macs = [...(await this.#vaultKeys.series(MAC)), FIRST_SERIES, series];
-    for (const one of macs.sort((a, b) => b - a)) {
-      if (one <= this.#macSeries) return;
-      const key = await this.#vaultKeys.existing(nameOfSeries(MAC, one));
+    for (const item of macs.sort((a, b) => b - a)) {
+      if (item <= this.#macSeries) return;
+      const key = await this.#vaultKeys.existing(nameOfSeries(MAC, item));
       if (!key) continue;
-      this.#macSeries = one;
+      this.#macSeries = item;
       this.#macKey = key;
     }
   }

@@ -11,8 +11,8 @@ import type { Residence } from '#domain/pki/keys/key-record.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
-import type { ForGatewaysPort, ResidentAnswer, ResidentOperation } from '#node/pki/keys/forwarding-port.ts';
-import { type AskGateways, answerMs } from '#node/pki/keys/forwarding-port.ts';
+import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
+import { type ForwardRequest, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { HandleProof, KeyAlgorithm, MadeInHsm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -21,10 +21,10 @@ import { tokenFileOf } from '#node/platform/ipc/server.ts';
 
 // Operations with keys in hardware security modules that this gateway does not reach, by way of its `peer` process.
 
-const MORE_MS = 1000; // `peer` itself may be away.
+const EXTRA_TIMEOUT_MS = 1000; // `peer` itself may be away.
 
-export function askGateways(layout: Pick<Layout, 'clusterFile' | 'othersSocket'>): {
-  readonly ask: ResidentParts['ask'];
+export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSocket'>): {
+  readonly ask: HsmKeysDeps['ask'];
   close(): void;
 } {
   const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
@@ -36,11 +36,11 @@ export function askGateways(layout: Pick<Layout, 'clusterFile' | 'othersSocket'>
       const message = 'no other gateway did it in time with its HSM';
       const timer = setTimeout(
         () => reject(new KeysError('unavailable', message)),
-        answerMs(operation) + MORE_MS,
+        operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS,
       );
-      const asked = { gateways, operation } satisfies AskGateways;
+      const pending = { gateways, operation } satisfies ForwardRequest;
       try {
-        return await Promise.race([ipc.call<ResidentAnswer>('residentKey', asked), late]);
+        return await Promise.race([ipc.call<HsmResult>('residentKey', pending), late]);
       } catch (error) {
         const { code, message } = error as Error & { readonly code?: string };
         if (code === 'malformed' || code === 'wrong-key-type') throw error;
@@ -53,26 +53,26 @@ export function askGateways(layout: Pick<Layout, 'clusterFile' | 'othersSocket'>
   };
 }
 
-export interface ResidentKey {
+export interface HsmKeyRef {
   readonly form: 'resident';
   readonly keyId: string;
   readonly publicKey: KeyObject;
   readonly residence: Residence;
 }
 
-export type UseOfKey = Exclude<ResidentOperation, { do: 'generate' }>;
+export type KeyOperation = Exclude<HsmOperation, { do: 'generate' }>;
 type Hsm = Pick<
   HsmPort,
   'wrappingKey' | 'generate' | 'findKey' | 'sign' | 'unwrapRsa' | 'deriveSharedSecret'
 >;
 
-export interface ResidentParts {
+export interface HsmKeysDeps {
   /** This gateway, as key records name it. */
   readonly node: string;
   /** Null: this gateway has none. */
   readonly hsm: Hsm | null;
   /** One of these gateways does it; null: any other. Rejects as KeysPort does. */
-  ask(gateways: readonly string[] | null, operation: ResidentOperation): Promise<ResidentAnswer>;
+  ask(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult>;
 }
 
 /** By the type of the key. Modules are told to let every key sign, also one that opens mail. */
@@ -83,24 +83,24 @@ const PROOFS: Readonly<Record<string, SignatureScheme>> = {
 };
 const CHALLENGE_BYTES = 32;
 
-export class ResidentKeys {
-  readonly #parts: ResidentParts;
+export class HsmKeys {
+  readonly #deps: HsmKeysDeps;
   readonly #forwarded = { operations: 0, failed: 0 };
-  readonly #asked = new Map<string, { operations: number; failed: number }>();
+  readonly #served = new Map<string, { operations: number; failed: number }>();
 
-  constructor(parts: ResidentParts) {
-    this.#parts = parts;
+  constructor(deps: HsmKeysDeps) {
+    this.#deps = deps;
   }
 
   /** In this gateway's module; without one in that of another gateway. */
   async generate(keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
-    if (this.#parts.hsm) return this.#generateHere(this.#parts.hsm, keyId, algorithm);
+    if (this.#deps.hsm) return this.#generateHere(this.#deps.hsm, keyId, algorithm);
     return (await this.#forward(null, { do: 'generate', keyId, algorithm })) as MadeInHsm;
   }
 
-  async use(key: ResidentKey, operation: UseOfKey): Promise<Uint8Array> {
+  async use(key: HsmKeyRef, operation: KeyOperation): Promise<Uint8Array> {
     const { keyId, residence } = key;
-    const { node, hsm } = this.#parts;
+    const { node, hsm } = this.#deps;
     const uri = residence[node];
     const others = Object.keys(residence).filter((gateway) => gateway !== node);
     if (uri !== undefined && hsm) {
@@ -113,7 +113,7 @@ export class ResidentKeys {
       }
     }
     try {
-      if (others.length === 0) throw new KeysError('unavailable', unreached(keyId, hsm));
+      if (others.length === 0) throw new KeysError('unavailable', unreachableMessage(keyId, hsm));
       return checked(key, operation, (await this.#forward(others, operation)) as Uint8Array);
     } catch (error) {
       if ((error as KeysError).code !== 'unavailable' || uri !== undefined || !hsm) throw error;
@@ -125,22 +125,22 @@ export class ResidentKeys {
   }
 
   /** As `KeysPort.proveHandle`. */
-  async prove(key: ResidentKey): Promise<HandleProof> {
-    const { node, hsm } = this.#parts;
+  async prove(key: HsmKeyRef): Promise<HandleProof> {
+    const { node, hsm } = this.#deps;
     if (!hsm) return { kind: 'lacking' };
     const found = await proveIn(hsm, key);
     if (found.kind !== 'lacking' || key.residence[node] === undefined) return found;
     // A module whose store is away may seem empty, as SoftHSM does. Then it has no wrapping key either, and can make none.
-    await hsm.wrappingKey({}).catch(refuseAsKeys);
+    await hsm.wrappingKey({}).catch(rethrowAsKeysError);
     return proveIn(hsm, key);
   }
 
   /** What other gateways ask of this one. `residenceOf`: by the log, `no-such-key` for a key that is in no module. */
-  forGateways(residenceOf: (keyId: string) => Promise<Residence>): ForGatewaysPort {
+  forGateways(residenceOf: (keyId: string) => Promise<Residence>): ForwardedOperationsPort {
     return {
       operateFor: async ({ gateway, operation }) => {
-        const counted = this.#asked.get(gateway) ?? { operations: 0, failed: 0 };
-        this.#asked.set(gateway, counted);
+        const counted = this.#served.get(gateway) ?? { operations: 0, failed: 0 };
+        this.#served.set(gateway, counted);
         counted.operations += 1;
         try {
           return await this.#operateFor(operation, residenceOf);
@@ -152,16 +152,16 @@ export class ResidentKeys {
     };
   }
 
-  useSoFar(): ResidentUse {
-    const asked = [...this.#asked].map(([gateway, counts]) => ({ gateway, ...counts }));
-    return { forwarded: { ...this.#forwarded }, asked };
+  usage(): ResidentUse {
+    const pending = [...this.#served].map(([gateway, counts]) => ({ gateway, ...counts }));
+    return { forwarded: { ...this.#forwarded }, asked: pending };
   }
 
   async #operateFor(
-    operation: ResidentOperation,
+    operation: HsmOperation,
     residenceOf: (keyId: string) => Promise<Residence>,
-  ): Promise<ResidentAnswer> {
-    const { node, hsm } = this.#parts;
+  ): Promise<HsmResult> {
+    const { node, hsm } = this.#deps;
     if (!hsm) throw new KeysError('no-such-key', `${node} has no HSM`);
     if (operation.do === 'generate') return this.#generateHere(hsm, operation.keyId, operation.algorithm);
     const uri = (await residenceOf(operation.keyId))[node];
@@ -170,14 +170,14 @@ export class ResidentKeys {
   }
 
   async #generateHere(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<MadeInHsm> {
-    const { publicKey, uri } = await hsm.generate({ id: keyId, algorithm }).catch(refuseAsKeys);
-    return { keyId, publicKey, gateway: this.#parts.node, uri };
+    const { publicKey, uri } = await hsm.generate({ id: keyId, algorithm }).catch(rethrowAsKeysError);
+    return { keyId, publicKey, gateway: this.#deps.node, uri };
   }
 
-  async #forward(gateways: readonly string[] | null, operation: ResidentOperation): Promise<ResidentAnswer> {
+  async #forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult> {
     this.#forwarded.operations += 1;
     try {
-      return await this.#parts.ask(gateways, operation);
+      return await this.#deps.ask(gateways, operation);
     } catch (error) {
       this.#forwarded.failed += 1;
       throw error;
@@ -185,19 +185,19 @@ export class ResidentKeys {
   }
 }
 
-export function residentKey(keyId: string, publicKey: Uint8Array, residence: Residence): ResidentKey {
+export function hsmKeyRef(keyId: string, publicKey: Uint8Array, residence: Residence): HsmKeyRef {
   const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
   return { form: 'resident', keyId, publicKey: key, residence };
 }
 
-const unreached = (keyId: string, hsm: Hsm | null): string =>
+const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
   hsm
     ? `key ${keyId} was made in an HSM, and ${IN_NO_TOKEN}`
     : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
 
 /** What is signed is neither a mail nor a certificate, and the signature goes nowhere. */
-async function proveIn(hsm: Hsm, { keyId, publicKey }: ResidentKey): Promise<HandleProof> {
-  const uri = await hsm.findKey({ id: keyId }).catch(refuseAsKeys);
+async function proveIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<HandleProof> {
+  const uri = await hsm.findKey({ id: keyId }).catch(rethrowAsKeysError);
   if (uri === null) return { kind: 'lacking' };
   const scheme = PROOFS[publicKey.asymmetricKeyType ?? ''];
   if (!scheme) return { kind: 'unproved' };
@@ -214,26 +214,29 @@ async function proveIn(hsm: Hsm, { keyId, publicKey }: ResidentKey): Promise<Han
 }
 
 /** A module may have another key under this name, as after a restored backup: nobody could verify what it signs. */
-function checked({ keyId, publicKey }: ResidentKey, operation: UseOfKey, answer: Uint8Array): Uint8Array {
-  if (operation.do !== 'sign' || verifySignature(operation, publicKey, operation.tbs, answer)) return answer;
+function checked({ keyId, publicKey }: HsmKeyRef, operation: KeyOperation, response: Uint8Array): Uint8Array {
+  if (operation.do !== 'sign' || verifySignature(operation, publicKey, operation.tbs, response))
+    return response;
   throw new KeysError('unavailable', `the HSM signs with another key than ${keyId}`);
 }
 
-async function useHere(hsm: Hsm, uri: string, operation: UseOfKey): Promise<Uint8Array> {
+async function useHere(hsm: Hsm, uri: string, operation: KeyOperation): Promise<Uint8Array> {
   switch (operation.do) {
     case 'sign':
-      return hsm.sign({ uri, scheme: operation.scheme, tbs: operation.tbs }).catch(refuseAsKeys);
+      return hsm.sign({ uri, scheme: operation.scheme, tbs: operation.tbs }).catch(rethrowAsKeysError);
     case 'unwrapRsa': {
       const { do: _, keyId: __, ...request } = operation;
       const random = randomBytes(operation.lengthBytes);
       return hsm.unwrapRsa({ uri, ...request }).catch((error: Error & { code?: string }) => {
         // What a module says against a ciphertext must not be heard outside.
         if (error.code === 'malformed') return random;
-        return refuseAsKeys(error);
+        return rethrowAsKeysError(error);
       });
     }
     case 'deriveSharedSecret':
-      return hsm.deriveSharedSecret({ uri, peerPublicKey: operation.peerPublicKey }).catch(refuseAsKeys);
+      return hsm
+        .deriveSharedSecret({ uri, peerPublicKey: operation.peerPublicKey })
+        .catch(rethrowAsKeysError);
   }
 }
 
@@ -241,7 +244,7 @@ async function useHere(hsm: Hsm, uri: string, operation: UseOfKey): Promise<Uint
  * A module that lacks a key which the log says it has is the wrong one, or was emptied: as if it were away, until somebody puts in the
  * right one.
  */
-function refuseAsKeys({ code, message }: Error & { readonly code?: string }): never {
+function rethrowAsKeysError({ code, message }: Error & { readonly code?: string }): never {
   switch (code) {
     case 'malformed':
     case 'wrong-key-type':

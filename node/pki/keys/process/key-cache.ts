@@ -16,14 +16,14 @@ import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
 import { ModuleUnavailableError } from '#node/platform/runtime/lazy.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type ResidentKey, residentKey } from './hsm-keys.ts';
+import { type HsmKeyRef, hsmKeyRef } from './hsm-keys.ts';
 import { readOpenPgpSecret } from './lazy-openpgp.ts';
 import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
 
 const OPEN_KEYS_MAX = 5_000; // About 10 KB each in OpenSSL: 50 MB at most.
 const OPEN_MS_MAX = 10 * 60_000;
-const RESIDENT_MS_MAX = 5_000; // Soon another gateway may reach it, too.
+const HSM_KEY_CACHE_MS = 5_000; // Soon another gateway may reach it, too.
 /** The event that carries a key's secret is the first of its stream. */
 const SECRET_VERSION = 1;
 
@@ -32,7 +32,7 @@ type KeyForm = Exclude<SecretForm, 'password'>;
 export type OpenedKey =
   | { readonly form: 'pkcs8'; readonly key: KeyObject }
   | { readonly form: 'openpgp'; readonly key: PrivateKey }
-  | ResidentKey;
+  | HsmKeyRef;
 
 const recordedKey = z.object({ keyId: z.string(), secret: recordedSecretSchema });
 
@@ -46,14 +46,14 @@ interface Sealed {
   readonly place: SecretPlace;
 }
 
-export class OpenedKeys {
+export class KeyCache {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
   readonly #vaultKeys: VaultKeys;
   readonly #now: () => number;
   /** Keys that the log no longer gives, in memory until then. */
   readonly #lent = new Map<string, { readonly key: OpenedKey; readonly untilMs: number }>();
   /** Made in a hardware security module a moment ago; the log counts as soon as it has them. */
-  readonly #unrecorded = new Map<string, ResidentKey>();
+  readonly #unrecorded = new Map<string, HsmKeyRef>();
   /** In the order of last use. */
   readonly #open = new LRUCache<string, { key: Promise<OpenedKey>; untilMs: number }>({ max: OPEN_KEYS_MAX });
 
@@ -76,7 +76,7 @@ export class OpenedKeys {
     if (held && this.#now() < held.untilMs) return held.key;
     const entry = this.#hold(keyId, this.#openFromLog(keyId));
     const key = await entry.key;
-    if (key.form === 'resident') entry.untilMs = this.#now() + RESIDENT_MS_MAX;
+    if (key.form === 'resident') entry.untilMs = this.#now() + HSM_KEY_CACHE_MS;
     return key;
   }
 
@@ -104,7 +104,7 @@ export class OpenedKeys {
   }
 
   /** One that was just made in a hardware security module: usable before its event is recorded. */
-  holdResident(key: ResidentKey): void {
+  cacheHsmKey(key: HsmKeyRef): void {
     this.#unrecorded.set(key.keyId, key);
     setTimeout(() => this.#unrecorded.delete(key.keyId), OPEN_MS_MAX).unref();
   }
@@ -146,8 +146,8 @@ export class OpenedKeys {
   /** Null for a key that is sealed in the log; empty for one that no gateway reaches at present. */
   async #residenceInLog(keyId: string): Promise<Residence | null> {
     const [first, ...later] = await this.#ledger.readStream(keyStream(keyId));
-    const made = first && recordedResidence.safeParse(parseCanonicalJson(first.payload));
-    const residence = { ...(made?.success && made.data.resident) };
+    const created = first && recordedResidence.safeParse(parseCanonicalJson(first.payload));
+    const residence = { ...(created?.success && created.data.resident) };
     let isResident = Object.keys(residence).length > 0;
     for (const { kind, payload } of later) {
       if (kind === 'KeyErased') throw new KeysError('no-such-key', `key ${keyId} was erased`);
@@ -163,7 +163,7 @@ export class OpenedKeys {
 
   async #openFromLog(keyId: string): Promise<OpenedKey> {
     const residence = await this.#residenceInLog(keyId);
-    if (residence) return residentKey(keyId, await this.publicKeyOf(keyId), residence);
+    if (residence) return hsmKeyRef(keyId, await this.publicKeyOf(keyId), residence);
     const unrecorded = this.#unrecorded.get(keyId);
     if (unrecorded) return unrecorded;
     const { secret, place } = await this.#sealedInLog(keyId);

@@ -26,23 +26,23 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type ClusterKey, clusterKeyName, forgetReplaced } from './cluster-key.ts';
-import type { KeyReplacing } from './replace-cluster-key.ts';
+import type { KeyReplacer } from './replace-cluster-key.ts';
 
 const POLL_MS = 2000;
-const WISH_BYTES = 16; // Of no meaning: the vault takes no value again that was erased.
+const MARKER_BYTES = 16; // Of no meaning: the vault takes no value again that was erased.
 const JOB = 'key-replacement'; // The same lock as for a key that a removed gateway knows.
 
 /** Stands in the vault while the token of a gateway lacks the cluster key. */
 const wantedName = (node: string): string => `cluster-key-wanted/${node}`;
 
-export interface KeyHomePorts {
+export interface MasterKeyJobPorts {
   readonly node: string;
   /** Raw X25519. */
   readonly nodeKey: Uint8Array;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'vault'>;
   readonly token: OwnToken;
   readonly clusterKey: ClusterKey;
-  readonly replacing: KeyReplacing;
+  readonly replacing: KeyReplacer;
   readonly log: Log;
   leads(job: string): Promise<boolean>;
   /** Another series of the cluster's own secrets was begun. */
@@ -55,8 +55,8 @@ interface Gateways {
   readonly removals: number;
 }
 
-export class KeyHomeChore {
-  readonly #ports: KeyHomePorts;
+export class MasterKeyJob {
+  readonly #ports: MasterKeyJobPorts;
   #timer: NodeJS.Timeout | null = null;
   #running: Promise<void> = Promise.resolve();
   #closed = false;
@@ -64,7 +64,7 @@ export class KeyHomeChore {
   #movesTaken = 0;
   #problem = '';
 
-  constructor(ports: KeyHomePorts) {
+  constructor(ports: MasterKeyJobPorts) {
     this.#ports = ports;
   }
 
@@ -75,7 +75,7 @@ export class KeyHomeChore {
 
   start(): void {
     const tick = (): void => {
-      this.#running = this.look().then(() => {
+      this.#running = this.poll().then(() => {
         if (!this.#closed) this.#timer = setTimeout(tick, POLL_MS);
       });
     };
@@ -88,22 +88,22 @@ export class KeyHomeChore {
     await this.#running;
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     try {
-      const state = await this.#ports.token.tell();
+      const state = await this.#ports.token.publish();
       if (state.home === 'token' || state.move) await this.#settle();
       if (state.move) await this.#move(state, state.move);
       else if (state.moves > this.#movesTaken) await this.#take(state);
       if (!state.move && state.home === 'token') await this.#give(state);
-      this.#tell('');
+      this.#report('');
     } catch (error) {
       if (typeof (error as { code?: unknown }).code !== 'string') throw error;
-      if (!this.#closed) this.#tell((error as Error).message);
+      if (!this.#closed) this.#report((error as Error).message);
     }
   }
 
   /** The same trouble is said once. */
-  #tell(problem: string): void {
+  #report(problem: string): void {
     if (problem === this.#problem) return;
     this.#problem = problem;
     if (problem !== '') this.#ports.log.warn({ problem }, 'the cluster key is not yet where the log says');
@@ -115,7 +115,8 @@ export class KeyHomeChore {
     const { holders, removals } = await this.#gateways(state);
     // The move was begun by what was told then: a token may have been swapped since.
     const unfit = state.tokens.find(
-      (told) => told.lacks?.to === 'seal' && holders.some((holder) => holder.node === told.node),
+      (published) =>
+        published.lacks?.to === 'seal' && holders.some((holder) => holder.node === published.node),
     );
     if (to === 'token' && unfit)
       throw new KeysError(
@@ -153,7 +154,7 @@ export class KeyHomeChore {
     const isThere = await clusterKey.settle();
     token.noteClusterKey(isThere);
     if (isThere) return;
-    await ledger.vault.put(wantedName(node), randomBytes(WISH_BYTES), { onlyIfAbsent: true });
+    await ledger.vault.put(wantedName(node), randomBytes(MARKER_BYTES), { onlyIfAbsent: true });
     throw new KeysError(
       'unavailable',
       'the security module has not got the cluster key; another gateway gives it when its token trusts this one: sealgate hsm move-in --dry-run',
@@ -164,11 +165,11 @@ export class KeyHomeChore {
   async #give(state: KeyHomeState): Promise<void> {
     const { node, ledger, clusterKey, log } = this.#ports;
     const { holders } = await this.#gateways(state);
-    const own = state.tokens.find((told) => told.node === node);
+    const own = state.tokens.find((published) => published.node === node);
     if (!own) return;
-    const sharing = state.tokens.filter((told) => told !== own && isSameToken(own, told));
-    const allowed = [...own.trusts, ...sharing.map((told) => told.node)];
-    for (const holder of holders.filter((one) => allowed.includes(one.node))) {
+    const sharing = state.tokens.filter((published) => published !== own && isSameToken(own, published));
+    const allowed = [...own.trusts, ...sharing.map((published) => published.node)];
+    for (const holder of holders.filter((item) => allowed.includes(item.node))) {
       const name = clusterKeyName(holder.node);
       const isWanted = (await ledger.vault.get(wantedName(holder.node))) !== null;
       if (!isWanted && (await ledger.vault.get(name))) continue;
@@ -217,30 +218,30 @@ export class OwnToken {
   }
 
   /** What the log says after it. Rejects with the errors of the log and the security module. */
-  async tell(): Promise<KeyHomeState> {
+  async publish(): Promise<KeyHomeState> {
     const { node, ledger, hsm } = this.#ports;
     const stored = await ledger.readStream(KEY_HOME_STREAM);
     const state = foldStream(keyHomeDecider, stored);
-    this.#known ??= await this.#ask().catch((error: Error) => {
+    this.#known ??= await this.#readToken().catch((error: Error) => {
       // A token that has the key serves on, also when it is too full for a trial.
       if (state.home === 'token') return null;
       throw error;
     });
     if (!this.#known) return state;
     const { wrappingKey } = this.#known;
-    const told = state.tokens.find((one) => one.node === node);
-    const before = told?.wrappingKey === wrappingKey ? told.trusts : [];
+    const published = state.tokens.find((item) => item.node === node);
+    const before = published?.wrappingKey === wrappingKey ? published.trusts : [];
     const trusts: string[] = [];
     for (const other of state.tokens) {
       if (other.node === node) continue;
-      const asked = hsm.isTrusted({ publicKey: fromBase64Url(other.wrappingKey) });
+      const pending = hsm.isTrusted({ publicKey: fromBase64Url(other.wrappingKey) });
       // A token that is away has withdrawn nothing.
-      if (await (before.includes(other.node) ? asked.catch(() => true) : asked)) trusts.push(other.node);
+      if (await (before.includes(other.node) ? pending.catch(() => true) : pending)) trusts.push(other.node);
     }
     const at = Date.now();
     const own = { node, ...this.#known, trusts };
     const isCopy =
-      this.#lacksClusterKey && state.tokens.some((one) => one.node !== node && isSameToken(one, own));
+      this.#lacksClusterKey && state.tokens.some((item) => item.node !== node && isSameToken(item, own));
     const token = isCopy ? `${own.token};x-copy-on=${encodeURIComponent(node)}` : own.token;
     const command = { type: 'TellToken', ...own, token, at } as const;
     // The same may be told once more: of a gateway whose token was replaced.
@@ -250,12 +251,12 @@ export class OwnToken {
     return done.kind === 'done' ? done.state : state;
   }
 
-  async #ask(): Promise<TokenFacts | null> {
+  async #readToken(): Promise<TokenFacts | null> {
     const { hsm } = this.#ports;
     const { state, token, lacks } = await hsm.status({});
     if (state !== 'ready' || !token) return null;
     const facts = { token: tokenUri(token), wrappingKey: toBase64Url(await hsm.wrappingKey({})) };
-    const lacking = (wanted: HsmUse) => lacks.find(({ use }) => use === wanted)?.mechanism;
+    const lacking = (requested: HsmUse) => lacks.find(({ use }) => use === requested)?.mechanism;
     // A token that gives the key to whoever has the PIN cannot hold it either.
     const toSeal = lacking('seal') ?? (await hsm.ignoredGuard({}));
     if (toSeal) return { ...facts, lacks: { to: 'seal', mechanism: toSeal } };

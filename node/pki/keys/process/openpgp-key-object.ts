@@ -143,9 +143,9 @@ function rsaSignature(key: KeyObject, hash: SigningHash, request: SigningInput):
 
 function digestOf(hash: SigningHash, request: SigningInput): Uint8Array {
   if (!request.prehashed) return createHash(hash).update(request.input).digest();
-  const wanted = Number(hash.slice(3)) / 8;
-  if (request.input.length !== wanted)
-    throw new KeysError('malformed', `a ${hash} digest has ${wanted} octets`);
+  const requested = Number(hash.slice(3)) / 8;
+  if (request.input.length !== requested)
+    throw new KeysError('malformed', `a ${hash} digest has ${requested} octets`);
   return request.input;
 }
 

@@ -80,8 +80,8 @@ export class PdfPasswords {
 
   /** Whether `given` is that password; what was made here is compared without case and separators. */
   async check(stream: string, version: number, given: string): Promise<boolean> {
-    const { password, made } = await this.open(stream, version);
-    return timingSafeEqual(digestOf(comparable(given, made)), digestOf(comparable(password, made)));
+    const { password, made: created } = await this.open(stream, version);
+    return timingSafeEqual(digestOf(comparable(given, created)), digestOf(comparable(password, created)));
   }
 
   /** For an operator: `showing` is the version of the event that records who looks and why, just now. */
@@ -150,7 +150,7 @@ export class PdfMailboxes {
   }
 
   async #make(stream: string, version: number, place: string): Promise<PdfMailbox> {
-    const { password, made, subject } = await this.#passwords.open(stream, version);
+    const { password, made: created, subject } = await this.#passwords.open(stream, version);
     const name = await pdfMailboxName(this.#webmail, stream, version);
     const dataKey = await this.#vaultKeys.existingDataKey(subject);
     const seed = createHmac('sha256', dataKey).update(`pdf mailbox 1\n${place}`).digest();
@@ -159,7 +159,7 @@ export class PdfMailboxes {
       return {
         name,
         publicKey: rawPublicKey(boxPrivateKey(privateKey)),
-        lock: await lockWithPassword(password, privateKey, made),
+        lock: await lockWithPassword(password, privateKey, created),
       };
     } finally {
       for (const secret of [dataKey, seed, privateKey]) secret.fill(0);

@@ -11,8 +11,8 @@ import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
 import { macBy } from './cluster-secrets.ts';
-import { type ResidentKeys, residentKey } from './hsm-keys.ts';
-import { keyIdOf, type OpenedKey, type OpenedKeys } from './key-cache.ts';
+import { type HsmKeys, hsmKeyRef } from './hsm-keys.ts';
+import { type KeyCache, keyIdOf, type OpenedKey } from './key-cache.ts';
 import {
   importOpenPgpKey,
   keyObjectOf,
@@ -36,7 +36,7 @@ import {
   signWith,
   softwareKey,
 } from './private-operations.ts';
-import type { KeyReplacing } from './replace-cluster-key.ts';
+import type { KeyReplacer } from './replace-cluster-key.ts';
 import type { SealedTokens } from './sealed-tokens.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
 
@@ -48,45 +48,45 @@ interface Destination {
 /** What the gateway is in its cluster. */
 export interface Membership {
   readonly clusterKey: ClusterKey;
-  readonly replacing: KeyReplacing;
+  readonly replacing: KeyReplacer;
   readonly authorities: NodeAuthorities;
   readonly vault: VaultPort;
   readonly nodeKey: KeyObject;
 }
 
-export interface KeysParts {
-  readonly keys: OpenedKeys;
-  readonly resident: ResidentKeys;
+export interface KeysDeps {
+  readonly keys: KeyCache;
+  readonly resident: HsmKeys;
   readonly cluster: ClusterSecrets;
   /** Of the status MAC, in place of the cluster's; null: none is shared. */
   readonly statusKey: Buffer | null;
   /** Tells the processes that seal mails which key is the newest. */
   publishSealingKeys(): void;
-  keyHomeProblem(): string;
+  masterKeyProblem(): string;
   readonly membership: Membership;
   readonly passwords: PdfPasswords;
   readonly tokens: SealedTokens;
   readonly webmail: WebmailKeys;
 }
 
-export function privateKeys(parts: KeysParts): KeysPort {
-  const { keys, resident, cluster, statusKey, membership, passwords, tokens, webmail } = parts;
+export function privateKeys(deps: KeysDeps): KeysPort {
+  const { keys, resident, cluster, statusKey, membership, passwords, tokens, webmail } = deps;
   const { clusterKey, replacing, authorities, vault } = membership;
 
   async function sealKey(
-    made: { pkcs8: Buffer; publicKey: Uint8Array },
+    created: { pkcs8: Buffer; publicKey: Uint8Array },
     { subject, place }: Destination,
   ): Promise<GeneratedKey> {
-    const secret = await keys.seal('pkcs8', made.pkcs8, subject, place);
-    return { keyId: keyIdOf(place), publicKey: made.publicKey, secret };
+    const secret = await keys.seal('pkcs8', created.pkcs8, subject, place);
+    return { keyId: keyIdOf(place), publicKey: created.publicKey, secret };
   }
 
   async function sealOpenPgp(
-    { secretKey, ...made }: MadeOpenPgpKey,
+    { secretKey, ...created }: MadeOpenPgpKey,
     { subject, place }: Destination,
   ): Promise<GeneratedOpenPgpKey> {
     const secret = await keys.seal('openpgp', secretKey, subject, place);
-    return { keyId: keyIdOf(place), ...made, secret };
+    return { keyId: keyIdOf(place), ...created, secret };
   }
 
   return {
@@ -94,16 +94,16 @@ export function privateKeys(parts: KeysParts): KeysPort {
     async generateInHsm({ algorithm, place }) {
       const keyId = keyIdOf(place);
       await keys.refuseKnown(keyId);
-      const made = await resident.generate(keyId, algorithm);
-      keys.holdResident(residentKey(keyId, made.publicKey, { [made.gateway]: made.uri }));
-      return made;
+      const created = await resident.generate(keyId, algorithm);
+      keys.cacheHsmKey(hsmKeyRef(keyId, created.publicKey, { [created.gateway]: created.uri }));
+      return created;
     },
     async proveHandle({ keyId }) {
       const key = await keys.get(keyId);
       if (key.form !== 'resident') return { kind: 'lacking' };
       return resident.prove({ ...key, residence: await keys.residenceOf(keyId) }); // As it is now, not as it was opened.
     },
-    residentUse: async () => resident.useSoFar(),
+    residentUse: async () => resident.usage(),
     generateOpenPgp: async (request) => sealOpenPgp(await makeOpenPgpKey(request), request),
     importPrivateKey: async (request) => sealKey(checkedPrivateKey(request.pkcs8, request.password), request),
     importOpenPgp: async (request) =>
@@ -118,12 +118,12 @@ export function privateKeys(parts: KeysParts): KeysPort {
     },
     listPkcs12: async ({ p12, password }) => listPkcs12(p12, password),
     importPkcs12: async ({ p12, password, keyIndex = 0, ...destination }) => {
-      const { certificates, keyCount, ...made } = keyFromPkcs12(p12, password, keyIndex);
-      return { ...(await sealKey(made, destination)), certificates, keyCount };
+      const { certificates, keyCount, ...created } = keyFromPkcs12(p12, password, keyIndex);
+      return { ...(await sealKey(created, destination)), certificates, keyCount };
     },
-    async exportPkcs12({ keys: wanted, ...request }) {
+    async exportPkcs12({ keys: requested, ...request }) {
       const opened = [];
-      for (const { keyId, ...entry } of wanted)
+      for (const { keyId, ...entry } of requested)
         opened.push({ ...entry, key: keyOfType(softwareKey(await keys.get(keyId))) });
       return keysToPkcs12({ ...request, keys: opened });
     },
@@ -175,9 +175,9 @@ export function privateKeys(parts: KeysParts): KeysPort {
     replaceClusterKey: async (request) => ({ wrapped: await replacing.run({ ...request, moveTo: null }) }),
     async refreshSecrets({ series }) {
       await cluster.refresh(series);
-      parts.publishSealingKeys();
+      deps.publishSealingKeys();
     },
-    keyHomeProblem: async () => parts.keyHomeProblem(),
+    masterKeyProblem: async () => deps.masterKeyProblem(),
     replacementProgress: async () => replacing.progress,
     makePdfPassword: ({ form, bits, subject, place }) => passwords.make(form, bits, subject, place),
     sealPdfPassword: ({ password, subject, place }) => passwords.seal(password, subject, place),
@@ -205,18 +205,18 @@ function openPgpOf(key: OpenedKey): Extract<OpenedKey, { form: 'openpgp' }>['key
  * something has to be signed with it.
  */
 function authorityKeys(
-  keys: OpenedKeys,
+  keys: KeyCache,
   vault: Pick<VaultPort, 'delete'>,
 ): Pick<KeysPort, 'lendKey' | 'eraseAuthorityKeys'> {
   return {
     async lendKey({ keyId, p12, password, forMs }) {
-      const wanted = await keys.publicKeyOf(keyId);
+      const requested = await keys.publicKeyOf(keyId);
       for (let index = 0, count = 1; index < count; index++) {
         const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
         count = keyCount;
         const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
         pkcs8.fill(0);
-        if (Buffer.compare(publicKey, wanted) === 0) return keys.lend(keyId, key, forMs);
+        if (Buffer.compare(publicKey, requested) === 0) return keys.lend(keyId, key, forMs);
       }
       throw new KeysError('malformed', 'the file holds another key');
     },

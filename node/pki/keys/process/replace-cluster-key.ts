@@ -18,7 +18,7 @@ import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import type { ClusterKey } from './cluster-key.ts';
-import { CLUSTER_KEYS_MAX, type SomeClusterKey } from './cluster-key-box.ts';
+import { type AnyClusterKey, CLUSTER_KEYS_MAX } from './cluster-key-box.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
 
 const STATE = 'key-replacement';
@@ -61,7 +61,7 @@ export async function replaceClusterKey(
   let wrapped = 0;
   if (state.phase === 'wrap') {
     await ports.beginSecrets();
-    wrapped = await wrapAnew(ports);
+    wrapped = await rewrap(ports);
     state = await writeState(ports, { ...state, phase: moveTo ? 'drop' : 'done' });
   }
   if (state.phase === 'drop') {
@@ -113,7 +113,7 @@ async function switchTo(
 
 async function giveAll(
   { clusterKey }: ReplacementPorts,
-  keys: readonly SomeClusterKey[],
+  keys: readonly AnyClusterKey[],
   holders: readonly ClusterKeyHolder[],
 ): Promise<void> {
   await clusterKey.give(holders, keys);
@@ -132,12 +132,12 @@ async function dropOlder(
     throw new KeysError('unavailable', 'the new cluster key does not wrap here yet');
   await clusterKey.give(holders, [wrapping]);
   // What a slow gateway has wrapped with an older key until now: this process still has that.
-  await wrapAnew(ports);
+  await rewrap(ports);
   await clusterKey.refresh();
 }
 
 /** Until a look finds nothing that another key has wrapped. */
-async function wrapAnew({ vault, clusterKey, onProgress }: ReplacementPorts): Promise<number> {
+async function rewrap({ vault, clusterKey, onProgress }: ReplacementPorts): Promise<number> {
   let wrapped = 0;
   for (;;) {
     const names = (await Promise.all(WRAPPED.map((prefix) => vault.names(prefix)))).flat();
@@ -158,7 +158,7 @@ async function wrapAnew({ vault, clusterKey, onProgress }: ReplacementPorts): Pr
 
 // Replacements of the cluster key that this process carries out: one after the other, and how far the running one is.
 
-export interface WantedReplacement {
+export interface ReplacementRequest {
   readonly replacement: string;
   /** Of the cluster's own secrets: the one that is begun. */
   readonly series: number;
@@ -167,13 +167,13 @@ export interface WantedReplacement {
   readonly moveTo: KeyHome | null;
 }
 
-export class KeyReplacing {
-  readonly #parts: { vault: VaultPort; clusterKey: ClusterKey; cluster: ClusterSecrets };
+export class KeyReplacer {
+  readonly #deps: { vault: VaultPort; clusterKey: ClusterKey; cluster: ClusterSecrets };
   #last: Promise<unknown> = Promise.resolve();
   #progress: { done: number; of: number } | null = null;
 
-  constructor(parts: { vault: VaultPort; clusterKey: ClusterKey; cluster: ClusterSecrets }) {
-    this.#parts = parts;
+  constructor(deps: { vault: VaultPort; clusterKey: ClusterKey; cluster: ClusterSecrets }) {
+    this.#deps = deps;
   }
 
   get progress(): { done: number; of: number } | null {
@@ -181,14 +181,14 @@ export class KeyReplacing {
   }
 
   /** The number of values that were wrapped anew. */
-  run(wanted: WantedReplacement): Promise<number> {
-    const running = this.#last.then(() => this.#runNow(wanted));
+  run(requested: ReplacementRequest): Promise<number> {
+    const running = this.#last.then(() => this.#runNow(requested));
     this.#last = running.catch(() => {});
     return running;
   }
 
-  async #runNow({ replacement, series, holders, moveTo }: WantedReplacement): Promise<number> {
-    const { vault, clusterKey, cluster } = this.#parts;
+  async #runNow({ replacement, series, holders, moveTo }: ReplacementRequest): Promise<number> {
+    const { vault, clusterKey, cluster } = this.#deps;
     const onProgress = (done: number, of: number): void => {
       this.#progress = { done, of };
     };

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { PASSWORD_FORMS } from '#domain/partners/pdf/password-form.ts';
 import { ACCOUNT_OPENED, PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
-import type { ForGatewaysPort } from '#node/pki/keys/forwarding-port.ts';
+import type { ForwardedOperationsPort } from '#node/pki/keys/forwarding-port.ts';
 import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { DecisionKeysPort, PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -143,7 +143,7 @@ export const REQUESTS = {
       .max(1000),
   }),
   refreshSecrets: z.strictObject({ series }),
-  keyHomeProblem: z.strictObject({}),
+  masterKeyProblem: z.strictObject({}),
   replacementProgress: z.strictObject({}),
   makePdfPassword: z.strictObject({ ...newPassword, subject: pdfSubject, place: pdfPlace }),
   sealPdfPassword: z.strictObject({ password: pdfPassword, subject: pdfSubject, place: pdfPlace }),
@@ -195,4 +195,4 @@ export const GATEWAY_REQUESTS = {
       z.strictObject({ do: z.literal('generate'), keyId, algorithm }),
     ]),
   }),
-} satisfies Record<keyof ForGatewaysPort, z.ZodType>;
+} satisfies Record<keyof ForwardedOperationsPort, z.ZodType>;

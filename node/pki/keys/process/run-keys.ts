@@ -11,14 +11,14 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { ClusterKey } from './cluster-key.ts';
 import { ClusterSecrets, readStatusKey } from './cluster-secrets.ts';
-import { askGateways, ResidentKeys, type ResidentParts } from './hsm-keys.ts';
-import { OpenedKeys } from './key-cache.ts';
-import { KeyHomeChore, OwnToken } from './master-key-job.ts';
+import { forwardingClient, HsmKeys, type HsmKeysDeps } from './hsm-keys.ts';
+import { KeyCache } from './key-cache.ts';
+import { MasterKeyJob, OwnToken } from './master-key-job.ts';
 import { NodeAuthorities } from './node-authorities.ts';
 import { loadNodeKey } from './node-key.ts';
 import { PdfMailboxes, PdfPasswords } from './pdf-passwords.ts';
 import { privateKeys } from './private-keys.ts';
-import { KeyReplacing } from './replace-cluster-key.ts';
+import { KeyReplacer } from './replace-cluster-key.ts';
 import { DECISION_REQUESTS, GATEWAY_REQUESTS, PDF_REQUESTS, REQUESTS } from './requests.ts';
 import { SealedTokens } from './sealed-tokens.ts';
 import { serveKeys } from './serve.ts';
@@ -44,7 +44,7 @@ export async function runKeys(
   ledger: KeysLedger,
   log: Log,
   statusKeyFile?: string,
-  hsm: ResidentParts['hsm'] = null,
+  hsm: HsmKeysDeps['hsm'] = null,
   token: KeysToken | null = null,
 ): Promise<RunningProcess> {
   const statusKey = statusKeyFile === undefined ? null : readStatusKey(statusKeyFile);
@@ -57,7 +57,7 @@ export async function runKeys(
     token && new OwnToken({ node, hsm: token.hsm, ledger: { ...ledger, append: token.append } });
   // First of all: the others give a new gateway the cluster key only when they know its token.
   await ownToken
-    ?.tell()
+    ?.publish()
     .catch((error: Error) => log.warn({ problem: error.message }, 'cannot tell the token'));
   const clusterKey = await ClusterKey.load({ vault, node, nodeKey, tokens }, !isMember);
   const vaultKeys = new VaultKeys(ledger.vault, clusterKey);
@@ -71,17 +71,17 @@ export async function runKeys(
     if (clusterKey.home !== 'token') throw error;
     log.warn({ problem: error.message }, 'what needs the cluster key waits for the security module');
   });
-  const replacing = new KeyReplacing({ vault, clusterKey, cluster });
+  const replacing = new KeyReplacer({ vault, clusterKey, cluster });
   const passwords = new PdfPasswords(ledger, vaultKeys);
   const webmail = new WebmailKeys(ledger, vaultKeys);
   const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
-  const openedKeys = new OpenedKeys(ledger, vaultKeys);
-  const gateways = askGateways(layout);
-  const resident = new ResidentKeys({ node, hsm, ask: gateways.ask });
-  const chore =
+  const keyCache = new KeyCache(ledger, vaultKeys);
+  const gateways = forwardingClient(layout);
+  const resident = new HsmKeys({ node, hsm, ask: gateways.ask });
+  const masterKeyJob =
     token &&
     ownToken &&
-    new KeyHomeChore({
+    new MasterKeyJob({
       ...{ node, nodeKey: rawPublicKey(nodeKey), token: ownToken, clusterKey, replacing, log },
       ledger: { ...ledger, append: token.append },
       leads: (job) => token.leads(job),
@@ -91,12 +91,12 @@ export async function runKeys(
       },
     });
   const keys = privateKeys({
-    keys: openedKeys,
+    keys: keyCache,
     resident,
     cluster,
     statusKey,
     publishSealingKeys: () => cluster.publish(layout),
-    keyHomeProblem: () => chore?.problem ?? '',
+    masterKeyProblem: () => masterKeyJob?.problem ?? '',
     membership: { clusterKey, replacing, authorities: new NodeAuthorities(vaultKeys), vault, nodeKey },
     passwords,
     tokens: new SealedTokens(vaultKeys),
@@ -109,22 +109,22 @@ export async function runKeys(
     webmailNameKey: () => webmail.nameKey(),
   };
   const forWeb: DecisionKeysPort = { openRecords: ({ box }) => cluster.decisions.openBox(box) };
-  const forGateways = resident.forGateways((keyId) => openedKeys.residenceOf(keyId));
+  const forGateways = resident.forGateways((keyId) => keyCache.residenceOf(keyId));
   const servers = [
     await serveKeys(layout.keysGatewaysSocket, forGateways, GATEWAY_REQUESTS, log),
     await serveKeys(layout.keysDecisionsSocket, forWeb, DECISION_REQUESTS, log),
     await serveKeys(layout.keysPdfSocket, forProtect, PDF_REQUESTS, log),
     await serveKeys(layout.keysSocket, keys, REQUESTS, log),
   ];
-  const stopTrying = untilDone(async () => {
+  const stopTrying = retryUntilDone(async () => {
     await load();
     await cluster.beginDecisions();
     cluster.publish(layout);
   });
-  chore?.start();
+  masterKeyJob?.start();
   return {
     async stop() {
-      await Promise.all([stopTrying(), chore?.close()]);
+      await Promise.all([stopTrying(), masterKeyJob?.close()]);
       await Promise.all(servers.map((server) => server.close()));
       gateways.close();
       clusterKey.close();
@@ -133,7 +133,7 @@ export async function runKeys(
 }
 
 /** Tries again while the log takes no changes; gives the function that ends it. */
-function untilDone(attempt: () => Promise<void>): () => Promise<void> {
+function retryUntilDone(attempt: () => Promise<void>): () => Promise<void> {
   let stopped = false;
   let timer: NodeJS.Timeout | null = null;
   let running = Promise.resolve();

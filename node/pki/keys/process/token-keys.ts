@@ -45,7 +45,7 @@ export class TokenKeys {
 
   async make(): Promise<TokenKey> {
     const id = randomBytes(TOKEN_KEY_ID_BYTES).toString('hex');
-    await this.asking((hsm) => hsm.makeSealingKey({ id }));
+    await this.call((hsm) => hsm.makeSealingKey({ id }));
     return new TokenKey(this, id, new Uint8Array());
   }
 
@@ -55,9 +55,9 @@ export class TokenKeys {
   }
 
   /** What the token answers; every refusal but those in `expected` is `unavailable`. */
-  async asking<T>(ask: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
+  async call<T>(call: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
     try {
-      return await ask(this.#hsm);
+      return await call(this.#hsm);
     } catch (error) {
       if (expected.includes((error as { code?: string }).code ?? '')) throw error;
       throw new KeysError('unavailable', `the security module: ${(error as Error).message}`);
@@ -135,11 +135,11 @@ export class TokenKey implements WrappingKey {
 
   /** Puts it into the token, if it came wrapped for that. False: the token has not got it, and it must be given again. */
   async isHere(): Promise<boolean> {
-    const there = await this.#keys.asking((hsm) => hsm.sealingKeys({}));
+    const there = await this.#keys.call((hsm) => hsm.sealingKeys({}));
     if (there.includes(this.id)) return true;
     if (!this.isWrapped) return false;
     try {
-      await this.#keys.asking(
+      await this.#keys.call(
         (hsm) => hsm.takeSealingKey({ id: this.id, wrapped: this.#wrapped }),
         ['malformed'],
       );
@@ -155,9 +155,8 @@ export class TokenKey implements WrappingKey {
    * very token, or a copy of it that lacks newer keys: for a copy the security officer has marked that key as trusted.
    */
   async wrappedFor(tokenKey: Uint8Array, isOwn: boolean): Promise<Uint8Array> {
-    const own = await this.#keys.asking((hsm) => hsm.wrappingKey({}));
-    const isCopy = async () =>
-      !isOwn && (await this.#keys.asking((hsm) => hsm.isTrusted({ publicKey: own })));
+    const own = await this.#keys.call((hsm) => hsm.wrappingKey({}));
+    const isCopy = async () => !isOwn && (await this.#keys.call((hsm) => hsm.isTrusted({ publicKey: own })));
     if (Buffer.compare(own, tokenKey) === 0 && !(await isCopy())) {
       if (await this.isHere()) return new Uint8Array();
       throw new KeysError('unavailable', 'the security module has not got the cluster key');
@@ -166,14 +165,14 @@ export class TokenKey implements WrappingKey {
   }
 
   /** A key that another token has made comes into this one when it is first used. */
-  async #use<T>(ask: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
+  async #use<T>(call: (hsm: TokenPort) => Promise<T>, expected: readonly string[] = []): Promise<T> {
     const isGiven = this.isWrapped;
     try {
-      return await this.#keys.asking(ask, isGiven ? [...expected, 'no-such-key'] : expected);
+      return await this.#keys.call(call, isGiven ? [...expected, 'no-such-key'] : expected);
     } catch (error) {
       if (!isGiven || (error as { code?: string }).code !== 'no-such-key') throw error;
-      await this.#keys.asking((hsm) => hsm.takeSealingKey({ id: this.id, wrapped: this.#wrapped }));
-      return this.#keys.asking(ask, expected);
+      await this.#keys.call((hsm) => hsm.takeSealingKey({ id: this.id, wrapped: this.#wrapped }));
+      return this.#keys.call(call, expected);
     }
   }
 }

@@ -75,7 +75,7 @@ export class VaultKeys {
   async series(name: string): Promise<number[]> {
     const names = await this.#vault.names(`${name}/`);
     return names
-      .map((one) => Number(one.slice(name.length + 1)))
+      .map((item) => Number(item.slice(name.length + 1)))
       .filter((n) => Number.isSafeInteger(n) && n > 0);
   }
 

@@ -3,26 +3,22 @@
  * thing: to lock it with another password.
  */
 
-import { createHmac, randomBytes } from 'node:crypto';
-import { z } from 'zod';
-import { addressKey } from '#domain/formats/address/address.ts';
-import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import {
-  generatePassword,
-  type PasswordForm,
-  randomBytesNeeded,
-} from '#domain/partners/pdf/password-form.ts';
-import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
-import { PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
-import { type RecordedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
-import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { OpenedWebmailAccount, ResetWebmailPassword, SecretPlace } from '#node/pki/keys/port.ts';
+import { PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
-import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { createHmac, randomBytes } from 'node:crypto';
+import { generatePassword, randomBytesNeeded, type PasswordForm } from '#domain/partners/pdf/password-form.ts';
+import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
+import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
-import type { VaultKeys } from './vault-keys.ts';
+import { secretOfRecord, type RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { type LedgerPort } from '#node/storage/ledger/port.ts';
+import { type OpenedWebmailAccount, type ResetWebmailPassword, type SecretPlace } from '#node/pki/keys/port.ts';
+import { type PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+import { type VaultKeys } from './vault-keys.ts';
+import { z } from 'zod';
 
 const NAME_BYTES = 16;
 const SHOWN_WITHIN_MS = 120_000; // An operator looks at once.
@@ -33,7 +29,7 @@ const recorded = z.object({ password: recordedSecretSchema, key: recordedSecretS
 export class WebmailKeys {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
   readonly #vaultKeys: VaultKeys;
-  readonly #inTurn = concurrencyLimit(LOCKS_AT_ONCE);
+  readonly #limit = concurrencyLimit(LOCKS_AT_ONCE);
 
   constructor(ledger: Pick<LedgerPort, 'readStream'>, vaultKeys: VaultKeys) {
     this.#ledger = ledger;
@@ -82,7 +78,7 @@ export class WebmailKeys {
 
   /** As `password`, for an operator: the event that resets it says who wants it and why, just now. */
   async show(stream: string, version: number): Promise<string> {
-    const event = (await this.#ledger.readStream(stream)).find((one) => one.version === version);
+    const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
     const isNow = event && Math.abs(Date.now() - event.atMs) <= SHOWN_WITHIN_MS;
     if (!isNow || event.kind !== PASSWORD_RESET || event.reason === '')
       throw new KeysError('malformed', 'no recorded reason of this moment');
@@ -98,7 +94,7 @@ export class WebmailKeys {
     privateKey: Buffer,
   ): Promise<ResetWebmailPassword> {
     const password = generatePassword(form, randomBytes(randomBytesNeeded(form, bits)));
-    const lock: PasswordLock = await this.#inTurn(() => lockWithPassword(password, privateKey, true));
+    const lock: PasswordLock = await this.#limit(() => lockWithPassword(password, privateKey, true));
     privateKey.fill(0);
     return {
       lock,
@@ -110,16 +106,16 @@ export class WebmailKeys {
     stream: string,
     version: number,
     field: 'key' | 'password',
-    wanted: SecretForm,
+    requested: SecretForm,
   ): Promise<{ sealed: RecordedSecret; secret: Buffer }> {
-    const event = (await this.#ledger.readStream(stream)).find((one) => one.version === version);
+    const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
     const payload = event && recorded.safeParse(parseCanonicalJson(event.payload));
     const sealed = payload?.data?.[field];
     if (!event || !sealed)
       throw new KeysError('no-such-key', `event ${version} of ${stream} has no ${field}`);
     const place = { stream, version, kind: event.kind };
     const { form, secret } = await this.#vaultKeys.open(secretOfRecord(sealed), place);
-    if (form !== wanted) throw new KeysError('wrong-key-type', `not a ${field}`);
+    if (form !== requested) throw new KeysError('wrong-key-type', `not a ${field}`);
     return { sealed, secret };
   }
 }

@@ -24,7 +24,7 @@ export interface WrappingKey {
   forget(): void;
 }
 
-export class OctetKey implements WrappingKey {
+export class SoftwareClusterKey implements WrappingKey {
   readonly id: string;
   readonly octets: Uint8Array;
 

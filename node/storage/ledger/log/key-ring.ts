@@ -59,7 +59,7 @@ export class ClusterKeyRing {
    * Whether what this gateway signs is believed by the others, as far as the log is known here. What is not believed
    * would stand in the engine and stop the log of all.
    */
-  believes({ node, publicKey }: Pick<LedgerIdentity, 'node' | 'publicKey'>): boolean {
+  isTrusted({ node, publicKey }: Pick<LedgerIdentity, 'node' | 'publicKey'>): boolean {
     const last = this.gateways.signers.findLast((span) => span.node === node);
     return !last || last.publicKey === publicKey.toString('base64url');
   }

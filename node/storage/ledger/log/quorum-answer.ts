@@ -1,9 +1,9 @@
 /** The quorum's failures as other processes know them: an error with the code `no-quorum`. */
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 
-export async function answered<T>(asked: Promise<T>): Promise<T> {
+export async function withQuorumErrors<T>(pending: Promise<T>): Promise<T> {
   try {
-    return await asked;
+    return await pending;
   } catch (error) {
     if (error instanceof QuorumError) throw unavailable(error.message);
     throw error;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Deputyship, deputyDecider, goesInCircles, readersFor } from '#domain/users/deputy.ts';
+import { type Delegation, deputyDecider, formsCycle, readersFor } from '#domain/users/deputy.ts';
 import { specification } from '../specification.ts';
 
 const day = 86_400_000;
-const ship = (change: Partial<Deputyship> = {}): Deputyship => ({
+const ship = (change: Partial<Delegation> = {}): Delegation => ({
   address: 'alice@example.org',
   deputy: 'bob@example.org',
   from: 10 * day,
@@ -14,7 +14,7 @@ const ship = (change: Partial<Deputyship> = {}): Deputyship => ({
   ...change,
 });
 const { given } = specification(deputyDecider);
-const appoint = (change: Partial<Deputyship> = {}, at = 1) => ({
+const appoint = (change: Partial<Delegation> = {}, at = 1) => ({
   type: 'AppointDeputy' as const,
   ...ship(change),
   at,
@@ -54,14 +54,14 @@ describe('a deputy', () => {
   });
 
   const among =
-    (...all: Deputyship[]) =>
+    (...all: Delegation[]) =>
     (address: string) =>
       all.find((one) => one.address === address) ?? null;
   const bob = ship({ address: 'bob@example.org', deputy: 'carol@example.org', withPrivate: true });
   const carol = ship({ address: 'carol@example.org', deputy: 'alice@example.org' });
 
   it('reads from the first moment to the last, and the deputy of a deputy who is away, too', () => {
-    const readers = (atMs: number, ...all: Deputyship[]) =>
+    const readers = (atMs: number, ...all: Delegation[]) =>
       readersFor('alice@example.org', atMs, among(...all)).readers.map(({ address }) => address);
     assert.deepEqual(readers(10 * day - 1, ship()), []);
     assert.deepEqual(readers(10 * day, ship()), ['bob@example.org']);
@@ -77,8 +77,8 @@ describe('a deputy', () => {
   });
 
   it('is refused where mail would go in circles while all are away', () => {
-    assert.equal(goesInCircles(carol, among(ship(), bob)), true);
-    assert.equal(goesInCircles(carol, among(ship(), { ...bob, from: 0, until: 10 * day })), false);
-    assert.equal(goesInCircles(carol, among(ship())), false);
+    assert.equal(formsCycle(carol, among(ship(), bob)), true);
+    assert.equal(formsCycle(carol, among(ship(), { ...bob, from: 0, until: 10 * day })), false);
+    assert.equal(formsCycle(carol, among(ship())), false);
   });
 });

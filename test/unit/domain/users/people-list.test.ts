@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { entryKey, type ListEntry, listChange, packed, unpacked } from '#domain/users/list-entry.ts';
-import { groupCircles, withGroupsAbove } from '#domain/users/nested-groups.ts';
+import { groupCycles, withGroupsAbove } from '#domain/users/nested-groups.ts';
 import { type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
 import { seatsConcern, seatsDecider } from '#domain/users/seats.ts';
 import { specification } from '../specification.ts';
@@ -126,9 +126,9 @@ describe('groups in groups', () => {
   const groupsOf = (key: string): string[] => above[key] ?? [];
   it('are followed to their end, and a circle ends and is told', () => {
     assert.deepEqual(withGroupsAbove(['Board'], groupsOf), ['All', 'Board', 'Management']);
-    assert.deepEqual(groupCircles(['Board', 'Management', 'All'], groupsOf), [['Board', 'Management']]);
+    assert.deepEqual(groupCycles(['Board', 'Management', 'All'], groupsOf), [['Board', 'Management']]);
     assert.deepEqual(
-      groupCircles(['A'], () => ['A']),
+      groupCycles(['A'], () => ['A']),
       [['A']],
     );
   });

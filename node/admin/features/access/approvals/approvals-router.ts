@@ -1,6 +1,7 @@
 /** Procedures about two persons' consent: what waits for a second person, and what needs one. */
+
 import { z } from 'zod';
-import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
+import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
@@ -39,10 +40,14 @@ export const approvalsRouter = router({
     dangerous: true,
     tokens: false,
   })
-    .input(z.strictObject({ acts: z.array(z.enum(CHOSEN_ACTS)).max(CHOSEN_ACTS.length), reason }))
+    .input(
+      z.strictObject({ acts: z.array(z.enum(APPROVABLE_ACTIONS)).max(APPROVABLE_ACTIONS.length), reason }),
+    )
     .mutation(async ({ ctx, input }) => {
       const { demandedFor } = await ctx.services.approvals.policy();
-      const changed = CHOSEN_ACTS.filter((act) => demandedFor.includes(act) !== input.acts.includes(act));
+      const changed = APPROVABLE_ACTIONS.filter(
+        (act) => demandedFor.includes(act) !== input.acts.includes(act),
+      );
       const others = changed.filter((act) => !ownActs(ctx).includes(act));
       if (others.length > 0) {
         throw new AdminRefusal(

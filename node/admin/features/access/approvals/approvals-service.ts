@@ -1,20 +1,13 @@
 /** Requests for consent and its policy, from the read models; changes by their deciders. */
 
-import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
+import { APPROVABLE_ACTIONS, APPROVAL_POLICY_STREAM, approvalPolicyDecider, mayApprove, type ChosenAct, type GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
 import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals/approval.ts';
-import {
-  CHOSEN_ACTS,
-  type ChosenAct,
-  CONSENT_POLICY_STREAM,
-  consentPolicyDecider,
-  type GuardedAct,
-  mayApprove,
-} from '#domain/admin/approvals/approval-policy.ts';
-import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { personBehind } from '#domain/admin/api-tokens/api-token.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
-import type { KnownApproval } from '#projections/approvals.ts';
+import { type AccessRules } from '#node/admin/server/api/access-rules.ts';
+import { type Actor } from '#node/admin/server/api/admin-request.ts';
+import { type KnownApproval } from '#projections/approvals.ts';
 import { withApproval } from './require-approval.ts';
 
 export interface ApprovalRow {
@@ -64,7 +57,9 @@ export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => num
           access.allowedFor({ roles, permissions: ownRoles.permissionsOf(names), organisation }),
         ),
       );
-    return Object.fromEntries(CHOSEN_ACTS.map((act) => [act, all.filter((item) => item === act).length]));
+    return Object.fromEntries(
+      APPROVABLE_ACTIONS.map((act) => [act, all.filter((item) => item === act).length]),
+    );
   };
   return {
     /** Open ones first, then the latest of the others. */
@@ -101,7 +96,7 @@ export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => num
       await perform(deps, approvalDecider, approvalStream(resolved.id), command, by);
     },
     async policy(): Promise<ConsentPolicy> {
-      return { demandedFor: approvals.demandedFor, acts: CHOSEN_ACTS, persons: persons() };
+      return { demandedFor: approvals.demandedFor, acts: APPROVABLE_ACTIONS, persons: persons() };
     },
     /** To demand less needs consent itself, but for the command line on the machine, where every key is within reach. */
     async setPolicy({ acts }: { acts: readonly ChosenAct[] }, by: Actor) {
@@ -112,7 +107,7 @@ export function approvalsService(deps: ServiceDeps & { readonly nowMs: () => num
       );
       const command = { type: 'DemandConsent' as const, acts, persons: fewest, at: by.atMs };
       const set = async (): Promise<void> => {
-        await perform(deps, consentPolicyDecider, CONSENT_POLICY_STREAM, command, by);
+        await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, by);
       };
       const ended = approvals.demandedFor.filter((act) => !acts.includes(act));
       if (ended.length === 0 || by.actor === 'cli') return set();

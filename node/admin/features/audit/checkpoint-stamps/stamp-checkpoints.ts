@@ -2,6 +2,7 @@
  * Has the head of the log stamped, by one gateway of the cluster: when something has happened, and the last stamp is old enough.
  * A stamp or its failure does not count as something that has happened, so an idle gateway writes nothing.
  */
+
 import { randomUUID } from 'node:crypto';
 import {
   STAMPS_STREAM,
@@ -12,8 +13,8 @@ import {
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { askTimeStamp, type TimeStampPorts } from '#node/pki/time-stamps/time-stamp-client.ts';
-import { appendSurely, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
+import { requestTimeStamp, type TimeStampPorts } from '#node/pki/time-stamps/time-stamp-client.ts';
+import { appendWithRetry, draftOf, errorCode } from '#node/storage/ledger/execute.ts';
 
 const RETRY_MS = MINUTE_MS; // After a failure.
 
@@ -44,9 +45,11 @@ export function checkpointStampJob(deps: StampingDeps, leads: () => Promise<bool
       atMs: event.at,
     };
     const draft = draftOf(stampsDecider, STAMPS_STREAM, event, meta, 0);
-    await appendSurely(ledger, [draft], { stream: STAMPS_STREAM, version: stamps.version }).catch((error) => {
-      if (errorCode(error) !== 'version-conflict') throw error; // Else another gateway was first.
-    });
+    await appendWithRetry(ledger, [draft], { stream: STAMPS_STREAM, version: stamps.version }).catch(
+      (error) => {
+        if (errorCode(error) !== 'version-conflict') throw error; // Else another gateway was first.
+      },
+    );
     await awaitReadModels(deps);
   };
 }
@@ -57,7 +60,7 @@ async function stampHead(deps: StampingDeps): Promise<StampCommand> {
   const head = { position: String(position), hash: Buffer.from(hash).toString('hex') };
   const failures: string[] = [];
   for (const server of deps.models.timeStamps.servers) {
-    const end = await askTimeStamp(deps, server, Buffer.from(stampedText(clusterId, head))).catch(
+    const end = await requestTimeStamp(deps, server, Buffer.from(stampedText(clusterId, head))).catch(
       (error: Error) => ({ kind: 'failed', why: error.message }) as const,
     );
     if (end.kind === 'stamped') {

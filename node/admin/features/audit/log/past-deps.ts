@@ -57,6 +57,6 @@ function logUntil(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read' | 'r
 const NOBODY_ASKED: Omit<ValidateClient, 'close'> = {
   revision: 0,
   statusOf: async ({ path }) =>
-    path.slice(1).map(() => ({ kind: 'unknown', why: 'not asked for the past', nobodySays: true })),
+    path.slice(1).map(() => ({ kind: 'unknown', why: 'not asked for the past', noSource: true })),
   issuersOf: async () => [],
 };

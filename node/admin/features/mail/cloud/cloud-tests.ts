@@ -12,7 +12,7 @@ import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { wayDigest } from '#node/storage/queue/cloud-file.ts';
+import { routeDigest } from '#node/storage/queue/cloud-file.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
@@ -70,7 +70,7 @@ export function cloudTests(deps: ServiceDeps, ask: QueryGateways) {
 
   async function queued(server: string, to: string): Promise<QueueHeader> {
     const { settings: there, certificate } = known(server);
-    const way = wayDigest(there, certificate?.certificate);
+    const way = routeDigest(there, certificate?.certificate);
     await published(way);
     const nowMs = Date.now();
     const id = randomBytes(8).toString('hex');

@@ -72,7 +72,7 @@ export function connectionRulesService(deps: ServiceDeps) {
   };
   return {
     async state(): Promise<ConnectionRulesState> {
-      const { rules, version, limits } = models.door;
+      const { rules, version, limits } = models.connectionPolicy;
       return {
         rules,
         source: rules.length === 0 ? '' : stringify(rules, { lineWidth: 110 }),
@@ -82,7 +82,7 @@ export function connectionRulesService(deps: ServiceDeps) {
       };
     },
     async setRules(
-      { source, version = models.door.version, dryRun = false, anyway = false }: ConnectionRulesChange,
+      { source, version = models.connectionPolicy.version, dryRun = false, anyway = false }: ConnectionRulesChange,
       by: Actor,
     ): Promise<ConnectionRulesChangeResult> {
       const read = readSource(source);
@@ -108,7 +108,7 @@ export function connectionRulesService(deps: ServiceDeps) {
     },
     /** Null takes a limit back to `sealgate.yaml`; what is absent stays. */
     async setLimits(change: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined }, by: Actor) {
-      const all = { ...models.door.limits, ...change };
+      const all = { ...models.connectionPolicy.limits, ...change };
       const kept = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
       const limits = receiveLimitsSchema.parse(Object.fromEntries(kept));
       await perform(deps, doorDecider, DOOR_STREAM, { type: 'SetReceiveLimits', limits, at: by.atMs }, by);
@@ -123,7 +123,7 @@ export function connectionRulesService(deps: ServiceDeps) {
       localAddress,
       localPort,
     }: ConnectionQuery): Promise<readonly ConnectionVerdict[]> {
-      const read = source === undefined ? { rules: models.door.rules } : readSource(source);
+      const read = source === undefined ? { rules: models.connectionPolicy.rules } : readSource(source);
       if ('problems' in read) {
         const [first] = read.problems;
         throw new AdminRefusal('malformed', `Line ${first?.line ?? '?'}: ${first?.message ?? ''}`);
@@ -131,7 +131,7 @@ export function connectionRulesService(deps: ServiceDeps) {
       const ruleFor = compileRules(read.rules, peersIn);
       const request = listeners.filter(({ name }) => listener === undefined || name === listener);
       if (request.length === 0) throw new AdminRefusal('unknown', 'There is no listener of this name.');
-      const { dns = {} } = models.door.limits;
+      const { dns = {} } = models.connectionPolicy.limits;
       return request.map(({ name, zone, address, port, peers }) => {
         const at = { localAddress: localAddress ?? address, localPort: localPort ?? port };
         const isTaken = peers.length === 0 || peersIn(peers)(peer);

@@ -1,24 +1,17 @@
 /** DKIM keys for the management: made in `keys`, recorded by their decider, looked for in DNS through `fetch`. */
-import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
-import { type DkimKey, type DkimKeys, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
-import type { PublishedKey } from '#domain/mail/dkim/dkim-record.ts';
-import { dkimName, dkimRecord, judgeRecord, zoneText } from '#domain/mail/dkim/dkim-record.ts';
-import { MAIL_CHECKS_STREAM, type MailChecks, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
+
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
+import { MAIL_CHECKS_STREAM, mailChecksDecider, type MailChecks } from '#domain/mail/dkim/mail-checks.ts';
+import { appendWithRetry, draftOf } from '#node/storage/ledger/execute.ts';
+import { awaitReadModels, metaOf, perform, refusal, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { dkimDecider, dkimStream, type DkimKey, type DkimKeys } from '#domain/mail/dkim/dkim-keys.ts';
+import { dkimName, dkimRecord, judgeRecord, type PublishedKey, zoneText } from '#domain/mail/dkim/dkim-record.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  metaOf,
-  perform,
-  refusal,
-  type ServiceDeps,
-  toRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
 import { generateKey } from '#node/pki/ca/generate-key.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { appendSurely, draftOf } from '#node/storage/ledger/execute.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type FetchPort } from '#node/platform/fetch/port.ts';
+import { type KeyAlgorithm } from '#node/pki/keys/port.ts';
 
 /** A TXT record to publish. */
 export interface DkimRecord {
@@ -195,7 +188,7 @@ async function makeKeys(deps: Deps, domain: string, name: string, by: Actor): Pr
   const events = decision.events.map((event, index) =>
     draftOf(dkimDecider, stream, event, meta, made.length + index),
   );
-  await appendSurely(deps.ledger, [...made.map(({ draft }) => draft), ...events], {
+  await appendWithRetry(deps.ledger, [...made.map(({ draft }) => draft), ...events], {
     stream,
     version: stored.length,
   });

@@ -2,6 +2,7 @@
  * The waiting mails of this gateway: the outgoing queue, listed from its journal, with commands as files that `send` obeys;
  * and the mails that are spooled or held before it. A command is recorded before it is run, except one for a spooled message.
  */
+
 import { domainQueueStream, type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
@@ -19,7 +20,7 @@ import {
   sumOf,
 } from '#node/storage/queue/queue-command.ts';
 import { listQueue, untilDescribed } from '#node/storage/queue/queue-listing.ts';
-import { askRelease, dropHeld, type ReleaseWish } from '#node/storage/spool/hold-folder.ts';
+import { dropHeld, type ReleaseRequest, requestRelease } from '#node/storage/spool/hold-folder.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { heldRow, heldRows, undeliverableRows } from './quarantined-messages.ts';
@@ -338,8 +339,8 @@ export function localQueue(
   }
 
   /** `protect` does it within a second. */
-  function ask({ holdId }: HeldRow, request: ReleaseWish): void {
-    if (!askRelease(layout, holdId, request)) throw new AdminRefusal('unknown', NOT_HELD);
+  function ask({ holdId }: HeldRow, request: ReleaseRequest): void {
+    if (!requestRelease(layout, holdId, request)) throw new AdminRefusal('unknown', NOT_HELD);
   }
 
   return {

@@ -9,7 +9,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';
-import { askRelease, dropHeld, holdIdOf, isBeingReleased } from '#node/storage/spool/hold-folder.ts';
+import { dropHeld, holdIdOf, isBeingReleased, requestRelease } from '#node/storage/spool/hold-folder.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { DomainActionRequest } from './queue-types.ts';
 import { isAddressIn, waitingIn } from './queued-messages.ts';
@@ -60,7 +60,7 @@ export async function applyToSpooled(
     called(protect.withdraw({ spoolId, act: how, untilMs: Date.now() + WORKER_WAIT_MS }));
 
   if (act === 'retry' || act === 'resume') {
-    if (mail.held) return askRelease(layout, holdId, { pastRule: null }) ? traced('released') : 'busy';
+    if (mail.held) return requestRelease(layout, holdId, { pastRule: null }) ? traced('released') : 'busy';
     return (await called(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
   }
   if (act === 'remove') {
@@ -75,7 +75,7 @@ export async function applyToSpooled(
   if (act === 'stop') return 'done';
 
   const askedAtMs = Date.now();
-  if (!askRelease(layout, holdId, { pastRule: null, sendBack: { text } })) return 'unreadable';
+  if (!requestRelease(layout, holdId, { pastRule: null, sendBack: { text } })) return 'unreadable';
   traced('returned');
   const outcome = await releaseOutcome(ports, { holdId, spoolId, recipients }, askedAtMs, DOMAIN_MS);
   if (outcome.end === 'pending') return 'saved';

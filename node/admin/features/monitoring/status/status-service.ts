@@ -14,9 +14,9 @@ import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { isUp, isWanted, PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { type LineState, readLineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import { lastDoubt } from '#node/mail/receive/cloud/unverified-connections.ts';
-import { endingSoon, endingsOf } from '#node/pki/ca/expiries.ts';
+import { expiringSoon, listExpiries } from '#node/pki/ca/expiries.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
-import { wrongCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
+import { invalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -37,8 +37,8 @@ export function statusService(
   const { settings, layout, ledger } = deps;
   const hsm = hsmConsole(layout);
   const summary = clusterSummary(deps, deps.cluster);
-  const endings = everySoOften(() => endingsOf(deps, Date.now(), 0));
-  const wrongFiles = everySoOften(() => wrongCertificateFiles(settings));
+  const endings = everySoOften(() => listExpiries(deps, Date.now(), 0));
+  const wrongFiles = everySoOften(() => invalidCertificateFiles(settings));
   const firstEnds = everySoOften(() =>
     Object.fromEntries(
       endings()
@@ -87,7 +87,7 @@ export function statusService(
         },
         line: withPdfWaits(readLineState(layout), held),
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
-        ending: endingSoon(endings(), Date.now()),
+        ending: expiringSoon(endings(), Date.now()),
         firstEndsMs: firstEnds(),
         backupAtMs: deps.models.backups.lastTested(settings.node)?.begunAt ?? null,
         hasMailDomain: [...deps.models.people.domains()].length > 0,
@@ -98,7 +98,7 @@ export function statusService(
         directories: directoryProblems(deps.models.directories.all(), Date.now()),
         authorities: authorityConcerns(deps.models.authorities, Date.now()),
         copies: isWanted('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
-        limits: limitRows(deps.models.door.limits, settings).filter(({ from }) => from === 'log'),
+        limits: limitRows(deps.models.connectionPolicy.limits, settings).filter(({ from }) => from === 'log'),
         listeners: settings.receive.listeners.map(({ name, address, port, zone }) => ({
           name,
           address,

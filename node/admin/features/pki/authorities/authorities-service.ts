@@ -1,23 +1,17 @@
 /** Our own certification authorities, from the read models and the log. */
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type AuthorityPurpose, linesOfCrl } from '#domain/pki/certificates/authority.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  clockOf,
-  metaOf,
-  type ServiceDeps,
-  toRefusal,
-} from '#node/admin/server/api/service-deps.ts';
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { readIssuing } from '#node/pki/ca/own-authority.ts';
-import { errorCode } from '#node/storage/ledger/execute.ts';
-import type { AuthoritiesDeps } from './authorities-deps.ts';
-import type { AuthorityRow } from './authorities-types.ts';
+import { awaitReadModels, clockOf, metaOf, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { companyRootMethods } from './company-root.ts';
+import { crlEntries, type AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import { errorCode } from '#node/storage/ledger/execute.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import { rootKeyMethods } from './root-key.ts';
+import { type AuthoritiesDeps } from './authorities-deps.ts';
+import { type AuthorityRow } from './authorities-types.ts';
 import { undecidedMethods } from './undecided-authorities.ts';
 
 export type AuthoritiesService = ReturnType<typeof authoritiesService>;
@@ -74,7 +68,7 @@ async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
       list: crl && {
         number: crl.number,
         nextUpdateMs: crl.nextUpdate,
-        lines: linesOfCrl(authority, crl.thisUpdate).length,
+        lines: crlEntries(authority, crl.thisUpdate).length,
       },
     };
   });

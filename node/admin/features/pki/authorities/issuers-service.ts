@@ -1,32 +1,18 @@
 /** Authorities of others that issue, for the management: from the read models; changes by their decider, passwords by way of `keys`. */
 
-import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
-import {
-  type AcmeAccount,
-  EXTERNAL_ISSUERS_STREAM,
-  type ExternalIssuer,
-  externalIssuersDecider,
-  issuerOfAddress,
-  type TlsIdentity,
-} from '#domain/pki/certificates/external-issuers.ts';
-import type { ExternalRequest } from '#domain/pki/certificates/external-request.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  awaitReadModels,
-  metaOf,
-  perform,
-  refusal,
-  type ServiceDeps,
-  toRefusal,
-} from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
-import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
-import { askIssuer, type IssuerEnd } from '#node/pki/ca/external-enrolment.ts';
-import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { EXTERNAL_ISSUERS_STREAM, externalIssuersDecider, issuerOfAddress, type AcmeAccount, type ExternalIssuer, type TlsIdentity } from '#domain/pki/certificates/external-issuers.ts';
+import { X509Certificate, createPrivateKey, generateKeyPairSync } from 'node:crypto';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { awaitReadModels, metaOf, perform, refusal, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
+import { requestFromIssuer, type EnrolmentResult } from '#node/pki/ca/external-enrolment.ts';
+import { type ExternalRequest } from '#domain/pki/certificates/external-request.ts';
+import { type FetchPort } from '#node/platform/fetch/port.ts';
 
 export interface IssuerRow extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
   readonly user: string | null;
@@ -55,7 +41,7 @@ export interface IssuerChange extends Pick<ExternalIssuer, 'domain' | 'protocol'
   readonly identity?: string | null | undefined;
 }
 
-export type IssuerOutcome = Exclude<IssuerEnd, { kind: 'not-possible' }>;
+export type IssuerOutcome = Exclude<EnrolmentResult, { kind: 'not-possible' }>;
 
 const PROBLEMS_SHOWN_MAX = 20;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
@@ -156,11 +142,15 @@ export function issuersService(deps: Deps) {
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
       const ports = { ...deps, seen: () => awaitReadModels(deps) };
-      const end = await askIssuer(ports, caSettingsOf(deps.settings), issuer, person, metaOf(by)).catch(
-        (error: Error) => {
-          throw toRefusal(error);
-        },
-      );
+      const end = await requestFromIssuer(
+        ports,
+        caSettingsOf(deps.settings),
+        issuer,
+        person,
+        metaOf(by),
+      ).catch((error: Error) => {
+        throw toRefusal(error);
+      });
       await awaitReadModels(deps);
       if (end.kind !== 'not-possible') return end;
       throw refusal(end.refusal === 'not-our-domain' ? 'not-ours' : end.refusal);

@@ -9,7 +9,10 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
-import { type LoneRevocation, loneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
+import {
+  type StandaloneRevocation,
+  standaloneRevocations,
+} from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
@@ -97,7 +100,7 @@ const certificatesOf = (opened: Opened): Uint8Array[] => [
 interface Opened {
   readonly smime: OpenedFile[];
   readonly ownOpenPgp: OpenedOpenPgpKey[];
-  readonly partnerKeys: (Uint8Array | LoneRevocation)[];
+  readonly partnerKeys: (Uint8Array | StandaloneRevocation)[];
   readonly certificates: Uint8Array[];
   /** What is no use, with its reason. */
   readonly entries: ImportEntry[];
@@ -139,7 +142,7 @@ async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): 
         });
       case 'openpgp': {
         const { keys, damage } = splitKeys(part.octets);
-        const revocations = loneRevocations(part.octets);
+        const revocations = standaloneRevocations(part.octets);
         if (damage !== null || keys.length + revocations.length === 0) {
           opened.entries.push(
             unreadable('OpenPGP key', damage ? `damaged: ${damage}` : 'there is no key in it'),

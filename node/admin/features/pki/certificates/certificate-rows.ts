@@ -2,7 +2,7 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
@@ -10,7 +10,7 @@ import type { CertificateRow } from './certificates-types.ts';
 import { openPgpKeys } from './lazy-openpgp.ts';
 
 export interface RowDeps {
-  readonly judge: CertificateJudge;
+  readonly judge: CertificateValidator;
   readonly nowMs: number;
   readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
   /** A directory of the company has it for the mail program of one of ours. */
@@ -68,7 +68,7 @@ export async function certificateRow(
 /** What its CA and ours say. While nobody can tell whether it is revoked, it is not used. */
 async function wordOf(
   known: KnownCertificate,
-  judge: CertificateJudge,
+  judge: CertificateValidator,
 ): Promise<'good' | 'revoked' | 'not-trusted'> {
   if (known.trust === 'by-path' && (await judge.mayEncrypt(known).catch(() => false))) return 'good';
   return (await judge.isRevoked(known)) ? 'revoked' : 'not-trusted';

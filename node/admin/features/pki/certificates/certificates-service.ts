@@ -22,9 +22,9 @@ import {
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type EndingRow, endingsOf, isRoutine } from '#node/pki/ca/expiries.ts';
+import { type EndingRow, listExpiries, isRoutine } from '#node/pki/ca/expiries.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
-import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
 import { exportFile } from './certificate-export.ts';
@@ -62,7 +62,7 @@ import { trustPartnerKey } from './trust-partner-key.ts';
 const LIST_TIMEOUT_MS = 400; // Somebody types: what takes longer is told by the next look.
 
 export interface CertificatesDeps extends ServiceDeps {
-  readonly judge: CertificateJudge;
+  readonly judge: CertificateValidator;
   readonly authority: CertificateAuthority;
 }
 
@@ -120,7 +120,7 @@ export function certificatesService(deps: CertificatesDeps) {
     > {
       const nowMs = clockOf(deps);
       const untilMs = nowMs + days * DAY_MS;
-      const rows = endingsOf(deps, nowMs, untilMs).filter(
+      const rows = listExpiries(deps, nowMs, untilMs).filter(
         ({ what, name, endsAtMs }) =>
           endsAtMs <= untilMs &&
           (routine || !isRoutine({ what, endsAtMs }, nowMs)) &&

@@ -2,6 +2,7 @@
  * Makes keys when an operator asks for them: of a person, or of a whole mail domain. Those of a domain sign for everybody
  * there and open their mail, for partners whose gateway talks to ours.
  */
+
 import { randomUUID } from 'node:crypto';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
@@ -34,13 +35,16 @@ export async function createKeys(
   let ids: string[];
   try {
     if (request.technology === 'openpgp') {
-      const { equipOpenPgp } = await openPgpProvisioning();
+      const { provisionOpenPgpKey: equipOpenPgp } = await openPgpProvisioning();
       const { language } = domain.settings;
       const done = await equipOpenPgp(deps, { address, name, language }, meta);
       if (done.kind === 'refused') throw refusal(done.refusal);
       ids = [`openpgp/${done.fingerprint}`];
     } else {
-      const done = await deps.authority.enrol({ address, name, ...(request.isAnew && { anew }) }, meta);
+      const done = await deps.authority.enrol(
+        { address, name, ...(request.isAnew && { reissue: anew }) },
+        meta,
+      );
       if (done.kind === 'refused') throw refusal(done.refusal);
       const { signature, encryption } = done.smime;
       // Of a domain, whose keys open first of all, that one comes first.

@@ -1,4 +1,5 @@
 /** Imports one partner's OpenPGP key, or a revocation of a known one. */
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -6,7 +7,7 @@ import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/servic
 import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
-import type { LoneRevocation } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
+import type { StandaloneRevocation } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { NO_ADDRESS, partnerKeyNote } from './import-notes.ts';
@@ -15,7 +16,7 @@ import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts
 /** `brought`: one transferable public key, or a revocation. */
 export async function importPartnerKey(
   deps: ServiceDeps,
-  brought: Uint8Array | LoneRevocation,
+  brought: Uint8Array | StandaloneRevocation,
   by: Actor,
   index: number,
 ): Promise<ImportEntry> {
@@ -60,7 +61,7 @@ export async function importPartnerKey(
 /** What it is, for an operator who has not decided yet. */
 export async function previewPartnerKey(
   deps: ServiceDeps,
-  brought: Uint8Array | LoneRevocation,
+  brought: Uint8Array | StandaloneRevocation,
   atMs: number,
 ): Promise<ImportEntry> {
   const key = await keyToImport(deps, brought, atMs);
@@ -85,7 +86,7 @@ const isOurs = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription)
 /** A revocation, or a copy without user IDs as key servers give them, is merged into the known key. */
 async function keyToImport(
   deps: ServiceDeps,
-  brought: Uint8Array | LoneRevocation,
+  brought: Uint8Array | StandaloneRevocation,
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
   if (!(brought instanceof Uint8Array)) return revokedKey(deps, brought, atMs);
@@ -93,14 +94,14 @@ async function keyToImport(
   const known =
     'fingerprint' in key && key.userIds.length === 0 && deps.models.partnerKeys.get(key.fingerprint);
   if (!known) return key;
-  const { withNewerCopy } = await openPgpMerging();
+  const { mergeKey: withNewerCopy } = await openPgpMerging();
   const present = fromBase64Url(known.facts.publicKey);
   return describedKey((await withNewerCopy(present, brought, atMs)) ?? present, atMs);
 }
 
 async function revokedKey(
   { models }: ServiceDeps,
-  { packet, keyId }: LoneRevocation,
+  { packet, keyId }: StandaloneRevocation,
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
   const { withRevocation } = await openPgpMerging();

@@ -6,7 +6,7 @@ import { isImported } from '#domain/pki/keys/key-record.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { betterEquipment } from '#node/pki/ca/certified-keys.ts';
+import { updatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
@@ -26,7 +26,7 @@ export async function assignBestKeys(
 }
 
 function bestSmime({ models }: ServiceDeps, address: string, { atMs }: Actor): PersonCommand | null {
-  const smime = betterEquipment(models, address, atMs);
+  const smime = updatedSmimeKeys(models, address, atMs);
   return smime && { type: 'EquipWithSmime', smime, at: atMs };
 }
 

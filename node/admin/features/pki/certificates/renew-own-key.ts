@@ -16,7 +16,7 @@ export async function renewOwnKey(deps: ServiceDeps, fingerprint: string, by: Ac
   if (records.length === 0) throw refusal('unknown');
   if (records.some(({ facts }) => facts.owner.kind !== 'person'))
     throw new AdminRefusal('not-allowed', 'Nobody encrypts to this key: it only certifies others.');
-  const { renewOneOpenPgp } = await oneOpenPgpRenewal();
+  const { renewOpenPgpKey: renewOneOpenPgp } = await oneOpenPgpRenewal();
   const keyIds = records.filter(({ status }) => status === 'active').map(({ facts }) => facts.keyId);
   const isDone = await renewOneOpenPgp(deps, keyIds, metaOf(by)).catch((error: Error) => {
     if (errorCode(error) !== 'no-such-key') throw toRefusal(error);

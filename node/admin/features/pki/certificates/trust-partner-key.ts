@@ -2,6 +2,7 @@
  * An operator's word about a partner's OpenPGP key. The company key certifies what is trusted, so that the word goes along where
  * the key is exported to: a local certification for our own people, a public one for everybody, if the operator wants that.
  */
+
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -19,7 +20,7 @@ export async function trustPartnerKey(
   const stream = partnerKeyStream(fingerprint);
   const type = trust === 'trusted' ? ('TrustPartnerKey' as const) : ('DistrustPartnerKey' as const);
   await perform(deps, partnerKeyDecider, stream, { type, at: by.atMs }, by);
-  const { certifiedKey, hasWordOf } = await openPgpCertification();
+  const { certifiedKey, isCertifiedBy: hasWordOf } = await openPgpCertification();
   const publicKey = fromBase64Url(facts.publicKey);
   const company = deps.models.ownKeys.companyKey()?.facts.fingerprint;
   if (trust === 'distrusted' && (company === undefined || !hasWordOf(publicKey, company))) return;

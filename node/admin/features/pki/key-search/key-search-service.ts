@@ -15,10 +15,10 @@ import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/ser
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
-import { loneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
+import { standaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import type { FoundKeys } from '#node/pki/key-search/lookup-result.ts';
-import { askSource, isKeyServer } from '#node/pki/key-search/sources.ts';
+import { isKeyServer, querySource } from '#node/pki/key-search/sources.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 
 /** A key as a server has it: what it is, and the file to import. */
@@ -87,7 +87,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     fingerprint?: string,
   ): Promise<SourceFindings> {
     const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: current().waitMs };
-    const answer = await askSource(source, keys, options).catch((error: Error) => {
+    const answer = await querySource(source, keys, options).catch((error: Error) => {
       throw toRefusal(error);
     });
     if (answer.kind !== 'answered') return { source: source.name, problem: answer.why, keys: [] };
@@ -143,5 +143,5 @@ function single({ certificates, openPgp }: FoundKeys): Uint8Array[] {
       throw error;
     }
   });
-  return [...ders, ...keys, ...openPgp.flatMap(loneRevocations).map(({ packet }) => packet)];
+  return [...ders, ...keys, ...openPgp.flatMap(standaloneRevocations).map(({ packet }) => packet)];
 }

@@ -79,7 +79,7 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
           },
           // Without its token `keys` does not answer, and the rest is to be seen all the same.
           progress: past ? null : await keys.replacementProgress({}).catch(() => null),
-          problem: past ? '' : await keys.keyHomeProblem({}).catch(() => ''),
+          problem: past ? '' : await keys.masterKeyProblem({}).catch(() => ''),
         },
         gateways: gateways.map(({ node, name }) => {
           const reported = tokenOf(node);

@@ -1,4 +1,5 @@
 /** The servers of time stamps for the management: from the read models; changes by their decider, passwords by way of `keys`. */
+
 import { randomBytes } from 'node:crypto';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
@@ -11,8 +12,8 @@ import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/ser
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { askTimeStamp } from '#node/pki/time-stamps/time-stamp-client.ts';
-import type { CertificateJudge } from '#node/pki/validation/port.ts';
+import { requestTimeStamp } from '#node/pki/time-stamps/time-stamp-client.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 
 export interface TimeStampServerRow {
@@ -44,7 +45,7 @@ export type TimeStampTrial =
 
 interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'exchange'>;
-  readonly judge: CertificateJudge;
+  readonly judge: CertificateValidator;
   readonly nowMs: () => number;
 }
 
@@ -100,7 +101,7 @@ export function timeStampsService(deps: Deps) {
       const server = serverOf(url);
       if (!server) throw new AdminRefusal('unknown', 'There is no such time stamp server.');
       const startedMs = performance.now();
-      const end = await askTimeStamp(deps, server, randomBytes(32)).catch((error: Error) => {
+      const end = await requestTimeStamp(deps, server, randomBytes(32)).catch((error: Error) => {
         throw toRefusal(error);
       });
       if (end.kind === 'failed') return { ok: false, why: end.why };

@@ -25,7 +25,7 @@ export function dryRunLookups(
     learn: () => {},
     keepOpenPgpKey: () => {},
     areKept: async () => false,
-    equip: async () => {},
+    provision: async () => {},
     pdfPassword: neverMade,
     takeBack: async () => true, // A trial takes nothing back.
     mailbox: async () => {

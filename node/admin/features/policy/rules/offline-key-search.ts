@@ -8,6 +8,6 @@ export function offlineKeySearch({ keySearch }: Pick<ReadModels, 'keySearch'>): 
     sourcesFor: (address, methods) => sourcesFor(keySearch.search, address, methods).map(({ name }) => name),
     ask: async () => ({ kind: 'refused', why: 'a dry run asks nobody' }),
     used: () => {},
-    saidOf: () => '',
+    summaryFor: () => '',
   };
 }

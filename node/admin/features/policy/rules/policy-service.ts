@@ -125,7 +125,7 @@ async function explain(
   const chosen = (book === 'draft' ? saved.draft : (saved.published ?? policy.published))?.book;
   if (!chosen)
     throw new AdminRefusal('unknown', book === 'draft' ? 'There is no draft.' : 'There are no rules.');
-  const { sizeBytesMax } = { ...deps.settings.receive, ...deps.models.door.limits };
+  const { sizeBytesMax } = { ...deps.settings.receive, ...deps.models.connectionPolicy.limits };
   if ('sizeBytes' in mail && mail.sizeBytes > sizeBytesMax) {
     const most = `The gateway takes mails up to ${sizeBytesMax} octets.`;
     throw new AdminRefusal('not-allowed', most);

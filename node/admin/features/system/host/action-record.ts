@@ -3,9 +3,14 @@
  *
  * An act is recorded once, by the id of its request, however often it is tried.
  */
+
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type MachineAct, machineActsDecider, machineStream } from '#domain/admin/system/machine-events.ts';
+import {
+  type MachineAction,
+  machineEventsDecider,
+  machineStream,
+} from '#domain/admin/system/machine-events.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -17,7 +22,7 @@ const RECORD_WAIT_MS = 2000; // A log that is well takes milliseconds; the opera
 export type RecordDeps = Pick<ServiceDeps, 'settings' | 'layout' | 'ledger' | 'log'>;
 
 interface NotedAct {
-  readonly act: MachineAct;
+  readonly act: MachineAction;
   readonly by: Actor;
 }
 
@@ -28,7 +33,7 @@ export const unrecordedActions = (deps: RecordDeps): NotedAct[] =>
   JSON.parse(readTextIfExists(fileOf(deps)) ?? '[]') as NotedAct[];
 
 /** Resolves when it is recorded, or when the log is known to need longer. */
-export async function recordAction(deps: RecordDeps, act: MachineAct, by: Actor): Promise<void> {
+export async function recordAction(deps: RecordDeps, act: MachineAction, by: Actor): Promise<void> {
   writeDurable(fileOf(deps), JSON.stringify([...unrecordedActions(deps), { act, by }]));
   deps.log.warn({ act: act.type, actor: by.actor }, 'done to this machine');
   const recorded = recordPendingActions(deps).catch((error: Error) =>
@@ -41,7 +46,7 @@ export async function recordAction(deps: RecordDeps, act: MachineAct, by: Actor)
 export async function recordPendingActions(deps: RecordDeps): Promise<void> {
   const stream = machineStream(deps.settings.node);
   for (const { act, by } of unrecordedActions(deps)) {
-    await execute(deps.ledger, machineActsDecider, stream, { ...act, at: by.atMs }, metaOf(by));
+    await execute(deps.ledger, machineEventsDecider, stream, { ...act, at: by.atMs }, metaOf(by));
     const left = unrecordedActions(deps).filter((noted) => noted.by.requestId !== by.requestId);
     writeDurable(fileOf(deps), JSON.stringify(left));
   }

@@ -4,6 +4,7 @@
  * The port of the challenge is open only meanwhile, and answers nothing else.
  * Errors: rejects with a message for the operator; `AcmeTrouble` may name a time at which to come back.
  */
+
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -20,10 +21,9 @@ import {
   jsonOf,
   openSession,
   problemSchema,
-  troubleOf,
+  toAcmeError,
 } from '#node/pki/ca/connectors/acme-client.ts';
-import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
-import { type Exchanged, shortLine } from '#node/pki/ca/connectors/connector.ts';
+import { type ConnectorPorts, type HttpResponse, shortLine } from '#node/pki/ca/connectors/connector.ts';
 import type { AcmeOrder } from './acme-order.ts';
 import { identityIn, type ServerIdentity } from './uploaded-files.ts';
 
@@ -58,9 +58,9 @@ interface Visit {
   readonly stopped: AbortSignal;
 }
 
-async function post({ session }: Visit, url: string, payload: object | null): Promise<Exchanged> {
+async function post({ session }: Visit, url: string, payload: object | null): Promise<HttpResponse> {
   const reply = await session.post(url, payload);
-  if (!reply.ok) throw troubleOf(reply.problem);
+  if (!reply.ok) throw toAcmeError(reply.problem);
   return reply.answer;
 }
 

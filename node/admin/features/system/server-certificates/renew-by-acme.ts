@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
-import { AcmeTrouble } from '#node/pki/ca/connectors/acme-client.ts';
+import { AcmeError } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';
 import { installCertificate, usesKeptFile } from './install-certificate.ts';
@@ -53,8 +53,7 @@ async function run(
     if (!stands() || (stopped.aborted && noted === order)) return;
     const { message: problem } = error as Error;
     log.error({ server, problem }, 'no certificate by ACME');
-    const askAtMs =
-      error instanceof AcmeTrouble && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
+    const askAtMs = error instanceof AcmeError && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
     const waitMs = Math.min(Math.max(RETRY_MS * 2 ** order.failures, askAtMs - nowMs()), RETRY_MS_MAX);
     // One that was issued and could not be put into use is not ordered again and again.
     const dueAtMs = noted === order ? nowMs() + waitMs : noted.dueAtMs;

@@ -1,4 +1,5 @@
 /** Upgrades for the management, and the part that this gateway has in them (node/host/upgrade/upgrade-job.ts). */
+
 import { z } from 'zod';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import type { DrainMode, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts';
@@ -18,7 +19,7 @@ import {
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import type { AskedUpgrade } from '#projections/upgrade.ts';
+import type { RequestedUpgrade } from '#projections/upgrade.ts';
 import { byGateway, type DrainDeps, drainFor, endHandOver, endOwnDrain } from './upgrade-drain.ts';
 import { type SurveyDeps, surveyor } from './upgrade-survey.ts';
 
@@ -143,7 +144,7 @@ function upgradeService(
 ) {
   const { models, cluster } = deps;
 
-  async function rowOf(upgrade: AskedUpgrade): Promise<UpgradeRow> {
+  async function rowOf(upgrade: RequestedUpgrade): Promise<UpgradeRow> {
     const { version, state, actor, reason, begunAtMs, at: changedAtMs, done, step, way, cause } = upgrade;
     const turn = state === 'running' ? turnOf(upgrade) : null;
     const detail = turn ? ((await waitOf(turn.node)) ?? 'it does not answer now') : cause;

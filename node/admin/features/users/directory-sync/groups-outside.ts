@@ -4,11 +4,11 @@
  * Lists know a group by its name, and another branch may have a `Board`, too. The groups above that one get its members instead of its
  * name: otherwise our own board would be in them.
  */
-import { commonName, usualSpelling } from '#domain/users/cell-values.ts';
+import { commonName, normaliseDn } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 
-const keyOf = (dn: string): string => entryKey(usualSpelling(dn));
+const keyOf = (dn: string): string => entryKey(normaliseDn(dn));
 const nameOf = ({ dn }: DirectoryEntry): string => entryKey(commonName(dn));
 const textsOf = ({ attributes }: DirectoryEntry, ...names: readonly string[]): string[] =>
   names.flatMap((name) => attributes[name] ?? []).map((value) => Buffer.from(value).toString('utf8'));

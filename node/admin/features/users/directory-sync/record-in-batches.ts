@@ -5,7 +5,7 @@
  */
 import { BATCH_EVENTS_MAX, type Draft } from '#consensus/event-log.ts';
 import { awaitReadModels, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { appendSurely, type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, type CommandMeta, errorCode } from '#node/storage/ledger/execute.ts';
 
 const ATTEMPTS_MAX = 100; // Of one pack: each mail that needs a new key moves the head.
 
@@ -51,7 +51,7 @@ async function recordPack<T>(
     }
     if (drafts.length === 0) return taken;
     try {
-      await appendSurely(deps.ledger, drafts, { head });
+      await appendWithRetry(deps.ledger, drafts, { head });
       return taken;
     } catch (error) {
       if (errorCode(error) !== 'version-conflict' || attempt >= ATTEMPTS_MAX) throw error;

@@ -3,6 +3,7 @@
  *
  * Without an operator's word nothing happens the first time, or when more would vanish than operators have allowed.
  */
+
 import {
   DIRECTORIES_STREAM,
   type DirectoriesCommand,
@@ -25,7 +26,7 @@ import {
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
-import { appendSurely, draftOf } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, draftOf } from '#node/storage/ledger/execute.ts';
 import type { SyncPreview } from './directories-types.ts';
 import { planSync, type SyncPlan } from './plan-sync.ts';
 import { type PublishingDeps, publish } from './publishing.ts';
@@ -119,7 +120,7 @@ async function importList(
     if (decision.kind === 'refused') throw refusal(decision.refusal);
     const meta = { ...metaOf(by), requestId: `${by.requestId}|${kind}|${from}` };
     const drafts = decision.events.map((event, n) => draftOf(peopleListDecider, stream, event, meta, n));
-    await appendSurely(deps.ledger, drafts, { stream, version }).catch((error: Error) => {
+    await appendWithRetry(deps.ledger, drafts, { stream, version }).catch((error: Error) => {
       throw toRefusal(error);
     });
     state = decision.events.reduce(peopleListDecider.evolve, state);

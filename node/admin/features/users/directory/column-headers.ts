@@ -1,5 +1,5 @@
 /** What the columns of a list are, by their titles in English, German and Dutch, and as Active Directory and Exchange name them. */
-import { usualAttribute } from '#domain/users/attribute-names.ts';
+import { standardAttribute } from '#domain/users/attribute-names.ts';
 
 export type ColumnRole =
   | 'address'
@@ -57,5 +57,5 @@ export function jobOf(title: string, wanted: ReadonlySet<string>): ColumnRole {
   if (plain === 'uid') return wanted.has(plain) ? 'attribute' : 'known-as';
   const job = JOBS.find(([, titles]) => titles.test(plain))?.[0];
   if (job) return job;
-  return plain !== '' && (usualAttribute(title) !== null || wanted.has(plain)) ? 'attribute' : 'other';
+  return plain !== '' && (standardAttribute(title) !== null || wanted.has(plain)) ? 'attribute' : 'other';
 }

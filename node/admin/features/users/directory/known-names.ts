@@ -1,7 +1,7 @@
 /** Whom a list of groups means by a member. Each kind of name is looked for among its own kind alone. Pure. */
 
 import { accountKey, distinguishedKey, shownKey } from '#domain/users/aliases.ts';
-import { commonName, isDistinguished } from '#domain/users/cell-values.ts';
+import { commonName, isDistinguishedName } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { foreignId } from '#node/platform/fetch/security-id.ts';
 
@@ -75,7 +75,7 @@ export function findByAddress(name: string, own: OwnGroups, known: KnownNames): 
  */
 export function findGroupByName(name: string, own: OwnGroups, known: KnownNames): Resolved | null {
   const common = commonName(name);
-  if (!isDistinguished(name)) return null;
+  if (!isDistinguishedName(name)) return null;
   if (own.placed.has(entryKey(common)))
     return { members: [], problem: `${UNKNOWN_MEMBER} ${name}; the group ${common} is another entry` };
   if (!own.byName.has(entryKey(common)) && !known.isGroup(common)) return null;

@@ -9,7 +9,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { addressesIn } from '#domain/users/cell-values.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
-import { ownKeyFor, smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
+import { currentSmimeKeys, ownKeyFor } from '#node/pki/ca/certified-keys.ts';
 import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { DirectoryChange, DirectoryEntry } from '#node/platform/fetch/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -117,7 +117,7 @@ const addressesOf = ({ attributes }: DirectoryEntry): readonly string[] => {
 };
 
 function encryptionCertificate(models: ReadModels, address: string, atMs: number): KnownCertificate | null {
-  const equipment = smimeEquipmentOf(models, address, atMs, 0);
+  const equipment = currentSmimeKeys(models, address, atMs, 0);
   return equipment && models.certificates.get(equipment.encryption.certificate);
 }
 

@@ -3,7 +3,7 @@
 import { withoutKind } from '#domain/users/aliases.ts';
 import { directoryKey } from '#domain/users/directories.ts';
 import { entryKey, type ListChange, type ListEntry, listChange } from '#domain/users/list-entry.ts';
-import { type ListKind, takesMany } from '#domain/users/people-list.ts';
+import { type ListKind, removesTooMany } from '#domain/users/people-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ImportPreview, ImportRequest, Some } from './directory-types.ts';
@@ -114,7 +114,7 @@ function previewOf(
     },
     gone: some(gone),
     losing: some(losing),
-    mustConfirm: takesMany(losing.length, before.size) || warnings.idleRules.length > 0,
+    mustConfirm: removesTooMany(losing.length, before.size) || warnings.idleRules.length > 0,
     attributes: read.attributes,
     leftOut: read.leftOut,
     encoding: read.encoding,

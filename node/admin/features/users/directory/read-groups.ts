@@ -4,7 +4,7 @@ import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/ali
 import {
   addressesIn,
   commonName,
-  isDistinguished,
+  isDistinguishedName,
   isOfDirectory,
   namesIn,
   oneLine,
@@ -91,7 +91,9 @@ function ownGroups(named: readonly GroupRow[]): OwnGroups {
     for (const address of addresses) own.byName.set(address, group);
     for (const { title, text } of row.cells('known-as'))
       if (!isPlaceTitle(title)) own.byName.set(entryKey(text), group);
-    for (const upper of row.cells('member-of').flatMap(({ text }) => namesIn(text).filter(isDistinguished)))
+    for (const upper of row
+      .cells('member-of')
+      .flatMap(({ text }) => namesIn(text).filter(isDistinguishedName)))
       if (!own.byPlace.has(distinguishedKey(upper)))
         own.byPlace.set(distinguishedKey(upper), commonName(upper));
     const places = [
@@ -118,7 +120,7 @@ function groupOf(row: Row): string | null {
   const [best] = texts;
   if (best === undefined) return null;
   // A renamed group may keep its old `cn` beside the new one: its distinguished name has the one that counts.
-  return commonName(oneLine((best.includes('\n') && texts.find(isDistinguished)) || best));
+  return commonName(oneLine((best.includes('\n') && texts.find(isDistinguishedName)) || best));
 }
 
 const accountsIn = (cell: string, known: KnownNames): Resolved[] =>

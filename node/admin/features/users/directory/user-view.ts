@@ -34,7 +34,7 @@ export function userView(
   facts: PersonFacts,
   text: readonly Said[],
 ): PersonView {
-  const ways = new Map(directory.waysToGroups(addresses).map((way) => [way.name, way]));
+  const ways = new Map(directory.groupPaths(addresses).map((way) => [way.name, way]));
   const sources: PersonSource[] = [
     ...directory.listsWith(addresses).map(({ list, person }) => {
       return { kind: 'list' as const, name: list.name, atMs: list.atMs, ...person, silence: '' };

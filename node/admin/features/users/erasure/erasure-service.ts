@@ -1,20 +1,20 @@
 /** Erasure for the management: what has to be true before it begins, its proof, and the end of one that broke off. */
-import { randomUUID } from 'node:crypto';
+
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
-import type { ErasedKind, Remaining } from '#domain/users/erasure/erasure.ts';
-import { countsOf, type Erasable, isWorthErasing } from '#domain/users/erasure/erasure.ts';
-import type { Consequence } from '#domain/users/erasure/statement.ts';
-import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
-import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
-import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import type { ErasureRecord } from '#projections/erasures.ts';
-import { type EraseDeps, executeErasure } from './erase.ts';
+import { countsOf, hasErasableData, type Erasable, type ErasedKind, type Remaining } from '#domain/users/erasure/erasure.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
+import { executeErasure, type EraseDeps } from './erase.ts';
 import { findPersonalData } from './find-personal-data.ts';
+import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import { randomUUID } from 'node:crypto';
+import { type Consequence } from '#domain/users/erasure/statement.ts';
+import { type ErasureRecord } from '#projections/erasures.ts';
+import { type QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 
 export interface ErasurePreview {
   /** Canonical, in lower case. */
@@ -114,7 +114,7 @@ async function previewOf(deps: ErasureDeps, input: string): Promise<ErasurePrevi
   const mayWait = waiting.mails + waiting.silent.length > 0;
   return {
     ...{ address, waiting, goes: countsOf(goes), follows: consequencesOf(goes), otherAddresses: [...others] },
-    isPossible: isWorthErasing({ goes, remains }) || Boolean(deps.models.erasures.lastOf(address)?.underWay),
+    isPossible: hasErasableData({ goes, remains }) || Boolean(deps.models.erasures.lastOf(address)?.underWay),
     remains: mayWait ? [...remains, { kind: 'waiting-mail', count: waiting.mails, names: [] }] : remains,
   };
 }

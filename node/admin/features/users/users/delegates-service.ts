@@ -1,8 +1,8 @@
 /** Deputies of absent people, from the read models; changes by their decider. */
-import { deputyDecider, deputyStream, goesInCircles } from '#domain/users/deputy.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
 import { addressOf } from './parse-address.ts';
+import { deputyDecider, deputyStream, formsCycle } from '#domain/users/deputy.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 export interface DeputyRow {
   /** Of the absent one. */
@@ -49,7 +49,7 @@ export function delegatesService(deps: ServiceDeps & { readonly nowMs: () => num
       if (models.people.organisationOf(address) !== models.people.organisationOf(deputy))
         throw new AdminRefusal('not-allowed', 'A deputy has to be of the same organisation.');
       const ship = { address, deputy, from: fromMs, until: untilMs, keepsMail, withPrivate };
-      if (goesInCircles(ship, (absent) => models.deputies.of(absent)))
+      if (formsCycle(ship, (absent) => models.deputies.of(absent)))
         throw new AdminRefusal('not-allowed', `${deputy} is away then, and the mail would come back.`);
       const command = { type: 'AppointDeputy' as const, ...ship, at: by.atMs };
       await perform(deps, deputyDecider, deputyStream(address), command, by);

@@ -7,14 +7,14 @@
  */
 import type { FailedLookup, SignMethod } from '#domain/policy/facts.ts';
 import { keyOfAddress } from '#node/formats/crypto/openpgp/filter-user-ids.ts';
-import { withNewerCopy, withRevocation } from '#node/formats/crypto/openpgp/merge-key.ts';
+import { mergeKey, withRevocation } from '#node/formats/crypto/openpgp/merge-key.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,
   importPublicKeys,
   type OpenPgpKeyDescription,
 } from '#node/formats/crypto/openpgp/public-key.ts';
-import { loneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
+import { standaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FoundKeys, MailName, NewsJob } from '../contracts/discovered-keys.ts';
@@ -73,8 +73,8 @@ export async function readNews(
   for (const file of files.slice(0, KEYS_MAX)) {
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
     for (const { publicKey } of keys.filter((key) => key.fingerprint === fingerprint).slice(0, KEYS_MAX))
-      merged = (await withNewerCopy(merged, publicKey, atMs)) ?? merged;
-    for (const { packet } of loneRevocations(file).slice(0, KEYS_MAX))
+      merged = (await mergeKey(merged, publicKey, atMs)) ?? merged;
+    for (const { packet } of standaloneRevocations(file).slice(0, KEYS_MAX))
       merged = (await withRevocation(merged, packet, atMs)) ?? merged;
   }
   if (merged === known) return;
@@ -104,7 +104,7 @@ async function readOpenPgp(
       const ours = known.find((one) => one.fingerprint === fingerprint);
       // A server's copy may be older than ours, or lack a part. Of a new one only this address is believed.
       const counts = ours
-        ? await withNewerCopy(ours.publicKey, publicKey, atMs)
+        ? await mergeKey(ours.publicKey, publicKey, atMs)
         : keyOfAddress(publicKey, address);
       const key = counts && (await describeKey(counts, atMs));
       if (key && (ours || isOfUse(key))) found.push(foundKeyOf(key));

@@ -26,13 +26,13 @@ import type { Reader } from '#domain/users/deputy.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
 import type { MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
-import type { SourceAnswer } from '#node/pki/key-search/lookup-result.ts';
+import type { LookupResult } from '#node/pki/key-search/lookup-result.ts';
 import type { KeysToSend } from '#node/pki/keyring/keys-to-send.ts';
-import type { OpenPgpSignersAnswer } from '#node/pki/keyring/openpgp-signers.ts';
+import type { OpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import type { OwnCertificate, OwnOpenPgpKey } from '#node/pki/keyring/own-keys.ts';
 import type { SigningKeys, SigningKeysRequest } from '#node/pki/keyring/signing-keys.ts';
-import type { TimeStampAnswer, TimeStampQuestion } from '#node/pki/time-stamps/time-stamp-client.ts';
-import type { SignerAnswer, SignerQuestion } from '#node/pki/validation/port.ts';
+import type { TimeStampRequest, TimeStampResponse } from '#node/pki/time-stamps/time-stamp-client.ts';
+import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Announced, FoundKeys, SentKey } from './discovered-keys.ts';
 
 /** Of an alert: told, told as the last one for now, or not told. */
@@ -182,8 +182,8 @@ export interface Questions {
   signingKeys: [SigningKeysRequest, SigningKeys];
   /** Made at first need, like those to sign with. */
   keysToSend: [{ address: string; kinds: readonly SignMethod[] }, KeysToSend];
-  signer: [SignerQuestion, SignerAnswer];
-  timeStamp: [TimeStampQuestion, TimeStampAnswer];
+  signer: [SignerQuery, SignerResult];
+  timeStamp: [TimeStampRequest, TimeStampResponse];
   /** Answered at once; whether it changed anything is nobody's business here. */
   announced: [Announced, null];
   /** As `announced`. */
@@ -196,7 +196,7 @@ export interface Questions {
     /** `hasKey`: another message has just used the answers, and found a key. */
     { sources: readonly string[]; waitMs: number; hasKey?: boolean },
   ];
-  askKeySource: [{ source: string; address: string; withinMs: number }, SourceAnswer];
+  askKeySource: [{ source: string; address: string; withinMs: number }, LookupResult];
   /** A partner's OpenPGP key in binary form; null: it is unknown or revoked. */
   partnerKey: [{ fingerprint: string }, Uint8Array | null];
   /** Answered when they are recorded; `possible`: how the partner can be written to now. */
@@ -207,7 +207,7 @@ export interface Questions {
   takeBack: [TakeBackQuestion, boolean];
   /** Whether an alert is sent; `rules`: their names, as one text. */
   alertTurn: [{ to: string; rules: string }, AlertTurn];
-  openPgpSigners: [{ addresses: readonly string[] }, OpenPgpSignersAnswer];
+  openPgpSigners: [{ addresses: readonly string[] }, OpenPgpSigners];
   /** Null: it is still that of this version. */
   mailSigning: [{ version: string }, MailSigning | null];
 }

@@ -13,7 +13,7 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { autocryptKey } from '#domain/mail/autocrypt.ts';
 import type { LayerReport, SignatureProblem } from '#domain/mail/verdict.ts';
-import { withNewerCopy } from '#node/formats/crypto/openpgp/merge-key.ts';
+import { mergeKey } from '#node/formats/crypto/openpgp/merge-key.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,
@@ -115,7 +115,7 @@ export async function newsIn(
     const known = keys.find(({ fingerprint }) => fingerprint === key.fingerprint);
     if (!known) news.push({ ...key, trusted: false });
     else {
-      const whole = await withNewerCopy(known.publicKey, key.publicKey, atMs);
+      const whole = await mergeKey(known.publicKey, key.publicKey, atMs);
       const { trusted } = known;
       if (whole) news.push({ ...(await describeKey(whole, atMs)), origin: key.origin, trusted });
     }

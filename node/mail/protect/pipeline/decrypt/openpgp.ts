@@ -10,7 +10,7 @@ import { octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, gather, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { withoutSteering } from '#domain/kernel/text/bidi.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { charsetOf } from '#domain/mail/bare-text.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
@@ -102,7 +102,7 @@ function decryptedName(part: OpeningMail, literalName: string, context: OpenCont
 
 /** Without path and control characters. RFC 4880 §5.9: `_CONSOLE` is a flag, not a name. */
 const baseName = (name: string): string =>
-  withoutSteering(name)
+  stripBidiControls(name)
     .replace(/^.*[/\\]|\p{Cc}/gsu, '')
     .trim()
     .slice(0, 255)

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { Announced } from '../contracts/discovered-keys.ts';
@@ -68,7 +68,7 @@ export function certificateForAnswers(
 
 function readable(der: Uint8Array): X509Certificate[] {
   try {
-    return [rememberedCertificate(der)];
+    return [cachedCertificate(der)];
   } catch (error) {
     if (error instanceof X509Error) return [];
     throw error;

@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import type { TimeStampReport } from '#domain/mail/verdict.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
-import type { SignerAnswer, SignerQuestion } from '#node/pki/validation/port.ts';
+import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Ask } from '../contracts/requests.ts';
 import type { OpenContext } from './layer.ts';
 
@@ -18,14 +18,14 @@ const KEPT_MS = 10_000;
 const KEPT_MAX = 500; // Busy partners of a thread; some hundred octets each.
 const TIME_STEP_MS = 60_000; // Mails of the same minute are judged as of the same time.
 
-const judged = new Map<string, { readonly answer: SignerAnswer; readonly untilMs: number }>();
+const judged = new Map<string, { readonly answer: SignerResult; readonly untilMs: number }>();
 
 /** `knowledge`: of the facts that the mail goes by; null: always asks. */
 export async function judgedSigner(
   ask: Ask,
-  question: SignerQuestion,
+  question: SignerQuery,
   knowledge: string | null,
-): Promise<SignerAnswer> {
+): Promise<SignerResult> {
   if (knowledge === null) return ask('signer', question);
   const hash = createHash('sha256');
   for (const der of [question.certificate, ...question.others]) hash.update(`${der.length} `).update(der);

@@ -14,7 +14,7 @@ import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { SeenRecipients } from '#node/formats/crypto/cms/recipient-cache.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import type { OpeningMail } from '../content/content.ts';
 import { isMessageName } from '../content/protected-part.ts';
@@ -51,7 +51,7 @@ async function openEncrypted(mail: OpeningMail, cms: Source, context: OpenContex
     seen,
     keys: context.recipient.decryptCertificates.map((own) => ({
       keyId: own.keyId,
-      certificate: rememberedCertificate(own.certificate),
+      certificate: cachedCertificate(own.certificate),
     })),
     port: context.ports.keys,
     onContent: (piece) => scratch.write(piece),
@@ -85,7 +85,7 @@ async function openOpaque(mail: OpeningMail, cms: Source, context: OpenContext):
   const report = readSigned({
     cms: cms(),
     onContent: (piece) => scratch.write(piece),
-    readCertificate: rememberedCertificate,
+    readCertificate: cachedCertificate,
   });
   if (report.complete && !report.embedded && report.signers.length === 0) {
     scratch.close();
@@ -112,7 +112,7 @@ export async function verifyCmsSigned(mail: OpeningMail, context: OpenContext): 
     readSigned({
       cms: decodedBody(mail.octets, signature),
       detached,
-      readCertificate: rememberedCertificate,
+      readCertificate: cachedCertificate,
     });
   let report = verified(octets.chunks());
   if (report.problem === 'bytes-altered' && inspect(octets.chunks()).hasBareLineEnd) {

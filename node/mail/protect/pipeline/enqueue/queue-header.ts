@@ -8,7 +8,7 @@ import { reportLanguages } from '#domain/mail/report-texts.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import type { QueueHeader, ReportWords } from '#node/storage/queue/queue-header.ts';
+import type { QueueHeader, ReportTexts } from '#node/storage/queue/queue-header.ts';
 import type { LinePorts } from '../contracts/ports.ts';
 
 export function queueHeader(
@@ -36,7 +36,7 @@ export function queueHeader(
 }
 
 /** In the languages that reports to this sender have; what is built in is not carried along. */
-function reportWords(own: NoticeTemplate, language: Language | undefined): ReportWords {
+function reportWords(own: NoticeTemplate, language: Language | undefined): ReportTexts {
   const isOwn = ([, { subject, text }]: [string, NoticeText]): boolean => subject !== '' || text !== '';
   return Object.fromEntries(
     reportLanguages(language).map((each) => {

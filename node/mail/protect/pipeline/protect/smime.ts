@@ -13,7 +13,7 @@ import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
 import { micalgOf, type SignRequest, signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import type { LinePorts } from '../contracts/ports.ts';
 import type { RecipientKeys } from '../contracts/requests.ts';
@@ -56,7 +56,7 @@ export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
     const smime = (readPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;
     if (!smime) return null;
     return {
-      certificate: rememberedCertificate(smime.certificate),
+      certificate: cachedCertificate(smime.certificate),
       sign: (chosen, tbs) => ports.keys.sign({ keyId: smime.keyId, scheme: chosen, tbs }),
       signingTimeMs: mail.header.session.receivedAtMs,
       otherCertificates: [
@@ -64,7 +64,7 @@ export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
         ...(smime.encryptionCertificate ? [smime.encryptionCertificate] : []),
       ],
       encryptionCertificate: smime.encryptionCertificate
-        ? rememberedCertificate(smime.encryptionCertificate)
+        ? cachedCertificate(smime.encryptionCertificate)
         : null,
     };
   }
@@ -128,7 +128,7 @@ export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
       return { pieces, sevenBit: inner.sevenBit, ...note };
     }
     const abilities = recipients.flatMap(({ certificate, capabilities }) =>
-      certificate ? [{ certificate: rememberedCertificate(certificate), capabilities }] : [],
+      certificate ? [{ certificate: cachedCertificate(certificate), capabilities }] : [],
     );
     if (abilities.length !== recipients.length) {
       return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn meanwhile' };

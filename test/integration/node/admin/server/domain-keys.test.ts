@@ -77,7 +77,7 @@ describe('the keys of a mail domain', () => {
 
   it('sign no more once they are retired, but open mail, and are found for who left', async () => {
     const { models, nowMs } = stage.parts;
-    const signing = { models, nowMs, equip: async () => {} };
+    const signing = { models, nowMs, provision: async () => {} };
     const certificates = certificatesService(stage.parts);
     const dora = 'dora@example.org';
     // As domain keys were made before they had a page of their own.

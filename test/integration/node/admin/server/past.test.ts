@@ -12,7 +12,7 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
 import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
@@ -69,7 +69,7 @@ describe('the ports of a past moment', () => {
     const present = { ...parts, validate: validationHere(parts.nowMs) };
     past = pastService(parts, (models, atMs) => {
       const then = pastDeps(present, models, atMs);
-      const judge = certificateJudge(models, then.validate, then.nowMs);
+      const judge = certificateValidator(models, then.validate, then.nowMs);
       const ports: AdminServices = {
         ...demoPorts(demoState()),
         people: usersService(then),

@@ -11,7 +11,7 @@ import { chooseSending } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { capabilitiesOfProfile } from '#node/formats/crypto/cms/sending-profiles.ts';
-import { tryExtensions } from '#node/formats/extensions/check-extensions.ts';
+import { checkExtensions } from '#node/formats/extensions/check-extensions.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { People } from '../../../../support/node/formats/crypto/cms/people.ts';
@@ -82,7 +82,7 @@ describe('an extension that must not be used stops the start, and the message na
     const extensions = [{ ...extension(file), ...change }];
     const yaml = join(folder, 'sealgate.yaml');
     writeFileSync(yaml, `extensions:\n  - file: mine.mjs\n    sha256: x\n`);
-    tryExtensions({ ...settingsSchema.parse({ extensions }), file: yaml });
+    checkExtensions({ ...settingsSchema.parse({ extensions }), file: yaml });
   };
   const example = readFileSync(EXAMPLE, 'utf8');
 

@@ -28,7 +28,7 @@ import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-k
 import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
-import type { CertificateJudge, SignerQuestion } from '#node/pki/validation/port.ts';
+import type { CertificateValidator, SignerQuery } from '#node/pki/validation/port.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
@@ -73,7 +73,7 @@ export interface OpeningStage {
 }
 
 /** `judge`: of certificates; by default each is good. */
-export async function openingStage(judge?: CertificateJudge['judgeSigner']): Promise<OpeningStage> {
+export async function openingStage(judge?: CertificateValidator['validateSigner']): Promise<OpeningStage> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-opening-'));
   const layout = layoutOf(root);
   const keys = await demoPartner(layout, Date.now());
@@ -113,8 +113,8 @@ export async function openingStage(judge?: CertificateJudge['judgeSigner']): Pro
     }
     if (question === 'sentKey') sentKeys.push(params as SentKey);
     if (question !== 'signer') return null;
-    if (judge) return judge(params as SignerQuestion);
-    const leaf = readCertificate((params as SignerQuestion).certificate);
+    if (judge) return judge(params as SignerQuery);
+    const leaf = readCertificate((params as SignerQuery).certificate);
     const identity = { name: 'CN=Partner', addresses: addressesOf(leaf), fingerprint: leaf.sha256 };
     return { problem: null, identity: { ...identity, issuer: null, claimedAtMs: null } };
   }

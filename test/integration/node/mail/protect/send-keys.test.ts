@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
+import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
 import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
@@ -236,7 +236,7 @@ describe('who may order keys', () => {
     await stage.publish(rules({ do: 'sign' }));
     const { ports } = stage.gateway;
     const request = { address: domainKeysAddress('example.org'), name: 'example.org' };
-    const done = await equipOpenPgp(ports, { ...request, language: 'en' }, meta({ atMs: Date.now() }));
+    const done = await provisionOpenPgpKey(ports, { ...request, language: 'en' }, meta({ atMs: Date.now() }));
     assert.ok(done.kind === 'done');
     await stage.refresh();
     const shown = await shownTo(mailOf('{send_keys_pgp} plans'));

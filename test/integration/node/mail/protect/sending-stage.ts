@@ -16,7 +16,7 @@ import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
 import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
-import { type Deputyship, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
+import { type Delegation, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { offlineKeySearch } from '#node/admin/features/policy/rules/offline-key-search.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
@@ -34,8 +34,8 @@ import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
 import { stampMail } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -79,7 +79,7 @@ export interface SendingStage {
   /** A certificate, PEM, by an operator. */
   importCertificate(pem: Uint8Array): Promise<void>;
   /** From a minute ago, for an hour. */
-  appointDeputy(ship: Partial<Deputyship> & Pick<Deputyship, 'address' | 'deputy'>): Promise<void>;
+  appointDeputy(ship: Partial<Delegation> & Pick<Delegation, 'address' | 'deputy'>): Promise<void>;
   /** Takes a seat. */
   withdraw(address: string): Promise<void>;
   stop(): Promise<void>;
@@ -108,16 +108,16 @@ export async function sendingStage(): Promise<SendingStage> {
   const fetch = { searchDirectory: () => assert.fail('no directory here') };
   const answer = answersTo({
     models,
-    judge: certificateJudge(models, validationHere(nowMs), nowMs),
+    judge: certificateValidator(models, validationHere(nowMs), nowMs),
     directory: askedPeople({ models, fetch, keys, nowMs }),
     learn: () => {},
     keepOpenPgpKey: () => {},
     areKept: async () => false,
-    async equip(address, method) {
+    async provision(address, method) {
       if (!models.people.mayHaveSeat(address)) return;
       const person = { address, name: 'Alice', atFirstNeed: true };
       if (method === 'smime') await authority.enrol(person, meta());
-      else await equipOpenPgp(gateway.ports, { ...person, language: 'en' }, meta());
+      else await provisionOpenPgpKey(gateway.ports, { ...person, language: 'en' }, meta());
       await refresh();
     },
     pdfPassword: () => assert.fail('no PDF here'),

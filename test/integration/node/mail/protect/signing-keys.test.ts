@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type Equip, signingKeys, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
+import { type ProvisionKeys, signingKeys, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   meta,
@@ -30,29 +30,32 @@ after(() => gateway.stop());
 
 /** A renewal that ends so. */
 const failing =
-  (error: Error): Equip =>
+  (error: Error): ProvisionKeys =>
   () =>
     Promise.reject(error);
 
 describe('a certificate that is to be renewed', () => {
   const noQuorum = failing(new LogError('no-quorum', 'cut off'));
 
-  for (const [why, equip] of [
+  for (const [why, provision] of [
     ['no changes can be made', noQuorum],
     ['its renewal fails', failing(new Error('a fault'))],
   ] as const) {
     it(`serves until its end while ${why}`, async () => {
       const ending = (): number => endsMs - 10 * DAY_MS;
       const ended = (): number => endsMs + DAY_MS;
-      const { smime } = await signingKeys({ models, equip, nowMs: ending }, ALICE, 'smime');
+      const { smime } = await signingKeys({ models, provision, nowMs: ending }, ALICE, 'smime');
       assert.ok(smime);
-      await assert.rejects(signingKeys({ models, equip, nowMs: ended }, ALICE, 'smime'), /cut off|a fault/);
+      await assert.rejects(
+        signingKeys({ models, provision, nowMs: ended }, ALICE, 'smime'),
+        /cut off|a fault/,
+      );
     });
   }
 
   it('that was never made waits', async () => {
     const nowMs = (): number => endsMs - 10 * DAY_MS;
-    const asked = signingKeys({ models, equip: noQuorum, nowMs }, 'bert@example.org', 'smime');
+    const asked = signingKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
     await assert.rejects(asked, { code: 'no-quorum' });
   });
 });
@@ -60,11 +63,11 @@ describe('a certificate that is to be renewed', () => {
 describe('keys that a rule asks for because of a mail from outside', () => {
   it('are made for addresses that somebody answers for, so that a stranger takes no seats', async () => {
     const asked: string[] = [];
-    const equip: Equip = async (address) => void asked.push(address);
+    const provision: ProvisionKeys = async (address) => void asked.push(address);
     const domainOf = (recipientCheck: string) => () => ({ recipientCheck }) as never;
     for (const recipientCheck of ['none', 'mail-server']) {
       const people = { person: () => null, domainOf: domainOf(recipientCheck) };
-      const ports = { models: { ...models, people } as never, equip, nowMs: () => endsMs };
+      const ports = { models: { ...models, people } as never, provision, nowMs: () => endsMs };
       const address = `${recipientCheck}@example.org`;
       await signingKeysOf(ports, { address, method: 'smime', byStranger: true });
     }

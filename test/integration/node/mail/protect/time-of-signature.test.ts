@@ -6,7 +6,7 @@ import { generalizedTime } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   DAY,
@@ -82,12 +82,12 @@ function trusting({ certificate }: Made): ReadModels {
 
 let stage: OpeningStage;
 before(async () => {
-  const judge = certificateJudge(
+  const judge = certificateValidator(
     trusting(top),
     validationHere(() => now, lists),
     () => now,
   );
-  stage = await openingStage((question) => judge.judgeSigner(question));
+  stage = await openingStage((question) => judge.validateSigner(question));
 });
 after(() => stage?.remove());
 

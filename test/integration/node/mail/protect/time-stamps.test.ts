@@ -5,8 +5,8 @@ import pino from 'pino';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { TimeStampEvent } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
-import { type TimeStampAnswer, timeStamps } from '#node/pki/time-stamps/time-stamp-client.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { type TimeStampResponse, timeStamps } from '#node/pki/time-stamps/time-stamp-client.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -51,7 +51,7 @@ function asking(...servers: readonly Partial<ServerSet>[]) {
     log: pino({ enabled: false }),
     fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.0/8'])) },
     keys: { openToken: async ({ purpose, token }) => Buffer.from(`${purpose} ${token}`) },
-    judge: certificateJudge(
+    judge: certificateValidator(
       models,
       validationHere(() => nowMs),
       () => nowMs,
@@ -66,7 +66,7 @@ function asking(...servers: readonly Partial<ServerSet>[]) {
   };
 }
 
-const whyNot = (answer: TimeStampAnswer): string => (answer.token === null ? answer.why : 'it was given');
+const whyNot = (answer: TimeStampResponse): string => (answer.token === null ? answer.why : 'it was given');
 
 describe('a time stamp for a signature', () => {
   it('is given by the server that is set', async () => {

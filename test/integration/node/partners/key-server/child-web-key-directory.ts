@@ -8,7 +8,7 @@ import { createSocket } from 'node:dgram';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
+import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {
   ALICE,
@@ -24,7 +24,7 @@ const HOSTS = ['openpgpkey.example.org', 'one.example.org'];
 const CAROL = 'carol@one.example.org';
 const people = await publishedPeople();
 const carol = { address: CAROL, name: 'Carol', language: 'en' } as const;
-await equipOpenPgp(people.gateway.ports, carol, meta({ atMs: Date.now() }));
+await provisionOpenPgpKey(people.gateway.ports, carol, meta({ atMs: Date.now() }));
 await people.update();
 const gnupg = new Gnupg('gpg');
 const at = (name: string): string => join(gnupg.home, name);

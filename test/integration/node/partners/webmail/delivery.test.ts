@@ -12,7 +12,7 @@ import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readDelivery } from '#node/partners/webmail/link/link-server.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
@@ -28,7 +28,7 @@ const TO_MIA = { addresses: ['mia@client.example'] } as never;
 const LARGE_BYTES = 50 * 1024 * 1024;
 let server: TestServer;
 let gateway: TestCourier;
-let way: WebmailWay;
+let way: WebmailRoute;
 const links: Link[] = [];
 
 beforeEach(async () => {
@@ -49,7 +49,7 @@ const paired = (): Promise<void> =>
     () => JSON.stringify(gateway.state()),
   );
 
-async function link(to: WebmailWay = way): Promise<Link> {
+async function link(to: WebmailRoute = way): Promise<Link> {
   const socket = connect({ host: to.host, port: to.port });
   const dialled = { socket, hostname: to.host, address: to.host, port: to.port, demand: NO_DEMAND };
   const opened = await openWebmailLink(dialled, to, { idleTimeoutMs: 10_000 });

@@ -11,7 +11,11 @@ import {
 } from '#domain/pki/certificates/external-issuers.ts';
 import { challengeAnswers } from '#node/mail/protect/requests/acme-challenges.ts';
 import { acme } from '#node/pki/ca/connectors/acme.ts';
-import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/external-enrolment.ts';
+import {
+  type EnrolmentResult,
+  type IssuerPorts,
+  requestFromIssuer,
+} from '#node/pki/ca/external-enrolment.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -85,13 +89,13 @@ after(async () => {
   await server?.close();
 });
 
-function ask(address: string, by = issuer): Promise<IssuerEnd> {
+function ask(address: string, by = issuer): Promise<EnrolmentResult> {
   const fetch: IssuerPorts['fetch'] = {
     exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
   };
   const ports = { ...gateway.ports, fetch, models, seen, nowMs: () => nowMs };
   const person = { address, name: '', keepsRefusedKey: true };
-  return askIssuer(ports, SETTINGS, by, person, meta({ atMs: nowMs }));
+  return requestFromIssuer(ports, SETTINGS, by, person, meta({ atMs: nowMs }));
 }
 
 /** What the mail line does with the newest challenge. */
@@ -123,7 +127,7 @@ async function untilSent(address: string, mails: number): Promise<void> {
 }
 
 /** Asks as often as it is due. */
-async function until(address: string, wanted: IssuerEnd['kind']): Promise<IssuerEnd> {
+async function until(address: string, wanted: EnrolmentResult['kind']): Promise<EnrolmentResult> {
   for (let tries = 0; tries < 10; tries += 1) {
     const end = await ask(address);
     if (end.kind !== 'waits') {

@@ -17,7 +17,7 @@ import { handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts'
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { issuerFor, latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { type SessionPool, sessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { hsmToken, type Token } from '#node/pki/hsm/process/token.ts';
@@ -79,7 +79,7 @@ describe('an authority in a security module', () => {
     const root = (await readAuthority(gateway.ports)) ?? assert.fail();
     const issuer = (await issuerFor(gateway.ports, 'people')) ?? assert.fail();
     const chain = { roots: [root.certificate], others: [issuer.certificate] };
-    const crl = listOf(issuer.state) ?? assert.fail('no list');
+    const crl = latestCrl(issuer.state) ?? assert.fail('no list');
     const verdict = async (sha256: string) =>
       opensslVerdict({ leaf: await certificateOf(sha256), ...chain, crl });
     assert.equal(await verdict(smime.encryption.certificate), 'OK');

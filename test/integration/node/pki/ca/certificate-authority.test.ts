@@ -9,15 +9,15 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { personDecider, personStream, type SmimeEquipment } from '#domain/users/person.ts';
+import { personDecider, personStream, type SmimeKeys } from '#domain/users/person.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { crlVerdict, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { issuerFor, latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   AT,
@@ -37,7 +37,7 @@ after(() => gateway.stop());
 
 const authority = () => certificateAuthority(gateway.ports, SETTINGS);
 
-async function equipped(address: string, atMs = AT): Promise<SmimeEquipment> {
+async function equipped(address: string, atMs = AT): Promise<SmimeKeys> {
   const result = await authority().enrol({ address, name: 'Someone' }, meta({ atMs }));
   assert.equal(result.kind, 'done', result.kind === 'refused' ? result.refusal : '');
   return result.kind === 'done' ? result.smime : assert.fail();
@@ -73,18 +73,18 @@ describe('the own authority', () => {
     assert.notEqual(smime.signature.keyId, smime.encryption.keyId);
     const { certificate: root } = await rootOf();
     const { certificate: between, state } = await issuer();
-    const list = signedList(readCrl(listOf(state)!), between) ?? assert.fail('not by the authority');
+    const list = verifiedCrl(readCrl(latestCrl(state)!), between) ?? assert.fail('not by the authority');
     for (const usage of ['sign', 'encrypt'] as const) {
       const which = usage === 'sign' ? smime.signature : smime.encryption;
       const leaf = await certificateOf(which.certificate);
       assert.deepEqual(addressesOf(leaf), ['alice@example.org']);
       const purpose = usage === 'sign' ? 'smimesign' : 'smimeencrypt';
       const path = { leaf, roots: [root], others: [between] };
-      const question = { ...path, purpose, crl: listOf(state)!, strict: true } as const;
+      const question = { ...path, purpose, crl: latestCrl(state)!, strict: true } as const;
       assert.equal(opensslVerdict(question), 'OK');
       const pools = { anchors: new CertificatePool([root]), intermediates: new CertificatePool([between]) };
       assert.equal(findPath(leaf, { ...pools, usage, atMs: AT }).ok, true);
-      assert.equal(listVerdict([list], leaf, AT).kind, 'good');
+      assert.equal(crlVerdict([list], leaf, AT).kind, 'good');
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(which.keyId)));
       assert.equal(key.status === 'active' && key.facts.usage, usage);
     }
@@ -148,7 +148,7 @@ describe('the own authority', () => {
     const { state, certificate: between } = await issuer();
     assert.equal(state.crl!.number, number + 1);
     const leaf = await certificateOf(before.signature.certificate);
-    const crl = readCrl(listOf(state)!);
+    const crl = readCrl(latestCrl(state)!);
     const entry = crl.find(leaf);
     assert.equal(entry?.kind === 'revoked' && entry.reason, 'keyCompromise');
     assert.match(

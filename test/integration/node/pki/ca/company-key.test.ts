@@ -9,7 +9,7 @@ import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { personDecider } from '#domain/users/person.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
-import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
+import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { renewOpenPgpKeys } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -47,7 +47,7 @@ const companyKeyId = async () =>
   foldStream(companyKeyDecider, await gateway.ports.ledger.readStream(COMPANY_KEY_STREAM));
 
 async function equip(address: string): Promise<Uint8Array> {
-  const done = await equipOpenPgp(gateway.ports, { address, name: 'Somebody', language: 'en' }, now());
+  const done = await provisionOpenPgpKey(gateway.ports, { address, name: 'Somebody', language: 'en' }, now());
   assert.equal(done.kind, 'done');
   return keyOf(done.kind === 'done' ? done.fingerprint : '');
 }
@@ -68,9 +68,9 @@ describe('the company key', () => {
 
   it('certifies a key again that is prolonged, which stays the same key', async () => {
     const request = { address: 'carol@example.org', name: 'Carol', language: 'en' } as const;
-    const before = await equipOpenPgp(gateway.ports, request, now());
+    const before = await provisionOpenPgpKey(gateway.ports, request, now());
     const atMs = Date.now() + 710 * 86_400_000; // Three weeks before its end.
-    const after = await equipOpenPgp(gateway.ports, request, meta({ atMs }));
+    const after = await provisionOpenPgpKey(gateway.ports, request, meta({ atMs }));
     assert.deepEqual(after, before);
     const key = await keyOf(after.kind === 'done' ? after.fingerprint : '');
     const later = ['--faked-system-time', `${Math.floor(atMs / 1000) + 600 * 86_400}`];
@@ -81,7 +81,7 @@ describe('the company key', () => {
     );
     assert.ok(gpg.mustRun([...later, '--encrypt', '--recipient', 'carol@example.org'], 'x').length > 0);
     const events = await gateway.ports.ledger.readStream('person/carol@example.org');
-    await equipOpenPgp(gateway.ports, request, meta({ atMs }));
+    await provisionOpenPgpKey(gateway.ports, request, meta({ atMs }));
     assert.equal((await gateway.ports.ledger.readStream('person/carol@example.org')).length, events.length);
   });
 

@@ -13,8 +13,12 @@ import {
 } from '#domain/pki/certificates/external-issuers.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { est } from '#node/pki/ca/connectors/est.ts';
-import { askIssuer, type IssuerEnd, type IssuerPorts } from '#node/pki/ca/external-enrolment.ts';
-import { askForAll } from '#node/pki/ca/external-enrolment-job.ts';
+import {
+  type EnrolmentResult,
+  type IssuerPorts,
+  requestFromIssuer,
+} from '#node/pki/ca/external-enrolment.ts';
+import { enrolDuePeople } from '#node/pki/ca/external-enrolment-job.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -63,8 +67,18 @@ function ports(): IssuerPorts {
   };
   return { ...gateway.ports, fetch, models, seen, nowMs: () => nowMs };
 }
-function ask(address: string, by: ExternalIssuer = issuer, keepsRefusedKey = false): Promise<IssuerEnd> {
-  return askIssuer(ports(), SETTINGS, by, { address, name: '', keepsRefusedKey }, meta({ atMs: nowMs }));
+function ask(
+  address: string,
+  by: ExternalIssuer = issuer,
+  keepsRefusedKey = false,
+): Promise<EnrolmentResult> {
+  return requestFromIssuer(
+    ports(),
+    SETTINGS,
+    by,
+    { address, name: '', keepsRefusedKey },
+    meta({ atMs: nowMs }),
+  );
 }
 const last = () => server.asked.at(-1)!;
 const textOf = (request: Buffer): string =>
@@ -230,8 +244,8 @@ describe('without anybody asking', () => {
     nowMs = clock() + afterDays * 24 * HOUR;
     const from = server.asked.length;
     const log = pino({ level: 'silent' });
-    const options = { ports: ports(), settings: SETTINGS, node: 'one', log, mayAsk: async () => true };
-    await askForAll(options, new AbortController().signal);
+    const options = { ports: ports(), settings: SETTINGS, node: 'one', log, isActive: async () => true };
+    await enrolDuePeople(options, new AbortController().signal);
     await seen();
     return server.asked.slice(from).map(({ operation, request }) => {
       return `${operation} ${/email:(\w+)/.exec(textOf(request))?.[1]}`;

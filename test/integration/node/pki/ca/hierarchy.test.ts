@@ -11,7 +11,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import {
   issuerFor,
-  listOf,
+  latestCrl,
   type OwnAuthority,
   readAuthority,
   readIssuing,
@@ -58,7 +58,7 @@ describe('an authority below a root that issued by itself', () => {
     const leaf = await certificateFor('new@example.org');
     assert.equal(leaf.issuer.key, between.certificate.subject.key);
     const path = { roots: [root.certificate], others: [between.certificate], atMs: nowMs } as const;
-    const crl = listOf(between.state)!;
+    const crl = latestCrl(between.state)!;
     assert.equal(opensslVerdict({ ...path, leaf, crl, purpose: 'smimesign', strict: true }), 'OK');
     assert.equal(opensslVerdict({ ...path, leaf: oldLeaf, purpose: 'smimesign', strict: true }), 'OK');
     const chain = { leaf, others: [between.certificate], anchor: root.certificate };
@@ -89,6 +89,6 @@ describe('an authority below a root that issued by itself', () => {
     assert.deepEqual(await ca().revoke(people.facts.sha256, 'cACompromise', now()), { kind: 'done' });
     const { state } = (await readAuthority(gateway.ports))!;
     const question = { leaf: people.certificate, roots: [root.certificate], atMs: nowMs };
-    assert.match(opensslVerdict({ ...question, crl: listOf(state)! }), /certificate revoked/);
+    assert.match(opensslVerdict({ ...question, crl: latestCrl(state)! }), /certificate revoked/);
   });
 });

@@ -13,8 +13,8 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
-import { issuerFor, listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { issuerFor, latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { decryptCertificates } from '#node/pki/keyring/own-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { opensslVerdict, pem } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
@@ -52,7 +52,7 @@ async function certificateAt(atMs: number): Promise<X509Certificate> {
   assert.equal(done.kind, 'done');
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
   const { sha256 } = models.certificates.get(
-    smimeEquipmentOf(models, alice, atMs, 0)!.signature.certificate,
+    currentSmimeKeys(models, alice, atMs, 0)!.signature.certificate,
   )!.facts;
   assert.equal(done.kind === 'done' && done.smime.signature.certificate, sha256);
   return readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
@@ -91,7 +91,7 @@ async function verdict(leaf: X509Certificate, atMs: number): Promise<string> {
     leaf,
     roots: [root.certificate],
     others: [issuer.certificate],
-    crl: listOf(issuer.state)!,
+    crl: latestCrl(issuer.state)!,
     atMs,
   });
 }

@@ -1,10 +1,14 @@
 /** A revocation list too long for an event: rebuilt from the log, octet by octet, as OpenSSL verifies it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { authorityDecider, authorityStream, type EndingSerial } from '#domain/pki/certificates/authority.ts';
+import {
+  authorityDecider,
+  authorityStream,
+  type SerialWithExpiry,
+} from '#domain/pki/certificates/authority.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -22,7 +26,7 @@ let gateway: ScratchGateway;
 
 const ca = () => certificateAuthority(gateway.ports, SETTINGS);
 const own = async () => (await readAuthority(gateway.ports, 'people-1'))!;
-const serials = (from: number): EndingSerial[] =>
+const serials = (from: number): SerialWithExpiry[] =>
   Array.from({ length: PART }, (_, i) => ({
     serial: (0x40000000000000000000000000000000n + BigInt(from + i)).toString(16),
     notAfter: AT + 700 * DAY,
@@ -51,18 +55,18 @@ describe('a list of twenty thousand certificates', () => {
 
   it('is the one that was signed, also when more was revoked since, and after a snapshot', async () => {
     const { state, certificate } = await own();
-    const list = listOf(state)!;
+    const list = latestCrl(state)!;
     assert.equal(readCrl(list).isSignedBy(certificate), true);
     await revoke(SERIALS);
     const later = await own();
     assert.equal(later.state.crlIsDue, true);
-    assert.deepEqual(listOf(later.state), list);
+    assert.deepEqual(latestCrl(later.state), list);
     const [models, restored] = [new ReadModels(), new ReadModels()];
     for (const event of await gateway.events()) models.apply(event);
     restored.restore(structuredClone(models.save()));
     const again = [...restored.authorities.authorities()].find(
       ({ facts }) => facts.authorityId === 'people-1',
     );
-    assert.deepEqual(listOf(again!), list);
+    assert.deepEqual(latestCrl(again!), list);
   });
 });

@@ -13,7 +13,7 @@ import {
 } from '#domain/pki/certificates/certificate-profile.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { smimeEquipmentOf } from '#node/pki/ca/certified-keys.ts';
+import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { issuerFor } from '#node/pki/ca/own-authority.ts';
 import { renewPeople } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -84,7 +84,7 @@ describe('certificates against quantum computers', () => {
     assert.equal(await renew(2), 0);
     const { postQuantum: _, ...others } = smimeOf(alice);
     assert.deepEqual({ ...others, notAfter: 0 }, { signature, encryption, notAfter: 0 });
-    assert.deepEqual(smimeEquipmentOf(models, alice, AT + 2 * DAY, 0), smimeOf(alice));
+    assert.deepEqual(currentSmimeKeys(models, alice, AT + 2 * DAY, 0), smimeOf(alice));
   });
 
   it('allow what RFC 9935 and RFC 9881 allow, and are renewed with the others', async () => {

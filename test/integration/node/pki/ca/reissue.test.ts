@@ -9,7 +9,7 @@ import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/ce
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
-import { listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { reissueStep } from '#node/pki/ca/reissue-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -106,7 +106,7 @@ describe('certificates issued anew', () => {
 
   it('have revoked the old ones with the reason, on one list', async () => {
     const old = (await readAuthority(gateway.ports, 'people-1'))!;
-    const list = readCrl(listOf(old.state)!);
+    const list = readCrl(latestCrl(old.state)!);
     const certificates = [...models.certificates.all()].filter(
       ({ authorityId }) => authorityId === 'people-1',
     );

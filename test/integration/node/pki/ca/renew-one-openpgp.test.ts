@@ -12,7 +12,7 @@ import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprin
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
-import { equipOpenPgp, renewOneOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
+import { provisionOpenPgpKey, renewOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {
@@ -85,13 +85,13 @@ const subkeys = (): string[][] =>
 
 describe('a renewed OpenPGP key', () => {
   it('is the same key with another subkey, which partners encrypt to once they have the new copy', async () => {
-    await equipOpenPgp(gateway.ports, { address: ALICE, name: 'Alice', language: 'en' }, now());
+    await provisionOpenPgpKey(gateway.ports, { address: ALICE, name: 'Alice', language: 'en' }, now());
     const former = await inUse(ALICE);
     gpg.mustRun(['--import'], former.publicKey);
     const encrypt = (text: string): Buffer => gpg.mustRun(['--encrypt', '--recipient', ALICE], text);
     const oldMail = encrypt('before');
 
-    assert.equal(await renewOneOpenPgp(gateway.ports, [former.keyId], now()), true);
+    assert.equal(await renewOpenPgpKey(gateway.ports, [former.keyId], now()), true);
     const renewed = await inUse(ALICE);
     assert.equal((await recordOf(former.keyId)).status, 'retired');
     const merged = gpg.run(['--import'], renewed.publicKey);
@@ -116,10 +116,10 @@ describe('a renewed OpenPGP key', () => {
 
   it('of a mail domain is good for sq, also for what it signed before it was renewed', async () => {
     const address = domainKeysAddress('example.org');
-    await equipOpenPgp(gateway.ports, { address, name: 'example.org', language: 'en' }, now());
+    await provisionOpenPgpKey(gateway.ports, { address, name: 'example.org', language: 'en' }, now());
     const former = await inUse(address);
     const atMs = Date.now() + 400 * DAY_MS;
-    await renewOneOpenPgp(gateway.ports, [former.keyId], meta({ atMs }));
+    await renewOpenPgpKey(gateway.ports, [former.keyId], meta({ atMs }));
     const renewed = await inUse(address);
     const copy = gpg.file('domain.pgp', renewed.publicKey);
     const seen = mustRun('sq', ['inspect', '--certifications', copy]).toString();
@@ -138,11 +138,11 @@ describe('a renewed OpenPGP key', () => {
 
   it('is renewed by one of two gateways, and not when it is revoked', async () => {
     const { keyId } = await inUse(ALICE);
-    const both = await Promise.all([1, 2].map(() => renewOneOpenPgp(gateway.ports, [keyId], now())));
+    const both = await Promise.all([1, 2].map(() => renewOpenPgpKey(gateway.ports, [keyId], now())));
     assert.deepEqual(both.sort(), [false, true]);
     const next = await inUse(ALICE);
     const revoke = { type: 'RevokeKey', reason: 'compromised', at: Date.now() } as const;
     await execute(gateway.ports.ledger, keyRecordDecider, keyStream(next.keyId), revoke, now());
-    assert.equal(await renewOneOpenPgp(gateway.ports, [next.keyId], now()), false);
+    assert.equal(await renewOpenPgpKey(gateway.ports, [next.keyId], now()), false);
   });
 });

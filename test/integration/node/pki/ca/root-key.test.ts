@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { issuerFor, latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   AT,
@@ -77,7 +77,7 @@ describe("the root's private key", () => {
     assert.deepEqual(await ca().revoke(old.facts.sha256, 'superseded', meta()), { kind: 'done' });
     const { certificate, state } = await root();
     assert.equal(state.crl!.nextUpdate, AT + 360 * DAY);
-    const question = { leaf: old.certificate, roots: [certificate], crl: listOf(state)! };
+    const question = { leaf: old.certificate, roots: [certificate], crl: latestCrl(state)! };
     assert.match(opensslVerdict(question), /certificate revoked/);
   });
 });

@@ -12,7 +12,7 @@ import pino from 'pino';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { authoritySigner, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { keepServerCertificates } from '#node/pki/ca/server-certificates.ts';
+import { startServerCertificates } from '#node/pki/ca/server-certificates.ts';
 import { followCertificate, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -47,7 +47,7 @@ after(async () => {
 
 function keep(hostname: string, folders: string[]): void {
   const options = { ports: gateway.ports, models: new ReadModels(), node: 'gateway-1', log };
-  stops.push(keepServerCertificates({ ...options, hostname, folders, nowMs: () => nowMs }));
+  stops.push(startServerCertificates({ ...options, hostname, folders, nowMs: () => nowMs }));
 }
 
 const issued = async (): Promise<number> =>

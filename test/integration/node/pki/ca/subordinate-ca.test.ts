@@ -14,7 +14,7 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { listOf, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   meta,
@@ -114,7 +114,7 @@ describe("an authority below the company's root", () => {
     const stored = await gateway.ports.ledger.readStream(certificateStream(sha256));
     const state = foldStream(certificateDecider, stored);
     const leaf = readCertificate(fromBase64Url(state.status === 'absent' ? assert.fail() : state.facts.der));
-    const crl = listOf((await readAuthority(gateway.ports, 'people-2'))!.state)!;
+    const crl = latestCrl((await readAuthority(gateway.ports, 'people-2'))!.state)!;
     const question = {
       leaf,
       roots: [root],

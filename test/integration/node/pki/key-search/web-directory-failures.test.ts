@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { askWebDirectory } from '#node/pki/key-search/sources.ts';
+import { queryWkd } from '#node/pki/key-search/sources.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import type { ExchangeRequest, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
@@ -57,7 +57,7 @@ async function resultAt(site: Site): Promise<string> {
     const url = wanted.url.replace('example.org', `${host}:${port}`);
     return guardedExchange({ ...wanted, url, trust: pem, ...site.request }, allowedRanges(['127.0.0.0/8']));
   };
-  const answer = await askWebDirectory({
+  const answer = await queryWkd({
     fetch: { exchange } as FetchPort,
     address: 'joe@example.org',
     timeoutMs: 20_000,

@@ -161,7 +161,7 @@ describe('a gateway on its own', () => {
       WAIT_MS,
       () => running.logged.join(''),
     );
-    assert.match(await running.keys.keyHomeProblem({}), /no AES here/);
+    assert.match(await running.keys.masterKeyProblem({}), /no AES here/);
     await addKey(ledger, running, 'made-meanwhile');
     await running.stop();
   });

@@ -2,11 +2,11 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
-import type { ResidentParts } from '#node/pki/keys/process/hsm-keys.ts';
+import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { makeKey } from '#node/pki/keys/process/pkcs8-keys.ts';
 import { sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 
-export type Module = NonNullable<ResidentParts['hsm']> & { isAway: boolean; operations: number };
+export type Module = NonNullable<HsmKeysDeps['hsm']> & { isAway: boolean; operations: number };
 
 const idIn = (uri: string): string => /;?id=([^;]+)/.exec(uri)?.[1] ?? '';
 

@@ -17,9 +17,9 @@ import {
 } from '#node/cluster/peer/resident-key-route.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
-import type { AskGateways } from '#node/pki/keys/forwarding-port.ts';
+import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
 import type { MadeInHsm } from '#node/pki/keys/port.ts';
-import { ResidentKeys, residentKey } from '#node/pki/keys/process/hsm-keys.ts';
+import { HsmKeys, hsmKeyRef } from '#node/pki/keys/process/hsm-keys.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import {
   memoryLedger,
@@ -134,7 +134,7 @@ describe('a gateway whose module has the key, and lacks the mechanism', () => {
   it('asks another one that has the key', async () => {
     const hsm = { ...module, unwrapRsa: () => Promise.reject(new HsmError('not-supported', 'FIPS mode')) };
     const opened = randomBytes(32);
-    const resident = new ResidentKeys({ node: 'gateway-1', hsm, ask: async () => opened });
+    const resident = new HsmKeys({ node: 'gateway-1', hsm, ask: async () => opened });
     const transport = { scheme: 'rsa-pkcs1' } as const;
     const operation = {
       do: 'unwrapRsa',
@@ -144,7 +144,7 @@ describe('a gateway whose module has the key, and lacks the mechanism', () => {
       lengthBytes: 32,
     } as const;
     const use = (residence: Residence) =>
-      resident.use(residentKey('resident', made.publicKey, residence), operation);
+      resident.use(hsmKeyRef('resident', made.publicKey, residence), operation);
     assert.equal(await use({ 'gateway-1': made.uri, 'gateway-2': made.uri }), opened);
     await assert.rejects(use({ 'gateway-1': made.uri }), { code: 'wrong-key-type' });
   });
@@ -172,7 +172,7 @@ describe('a gateway of a cluster that does not reach the key', () => {
     client = peerClient({ tls: () => own, addressOf: () => `127.0.0.1:${server.port}` });
     there.joinCluster();
     const others = await ipcServer(there.layout.othersSocket, {
-      calls: { residentKey: (asked: AskGateways) => askResidentKey(client, ['gateway-1'], asked) },
+      calls: { residentKey: (asked: ForwardRequest) => askResidentKey(client, ['gateway-1'], asked) },
       onFault: assert.fail,
     });
     ends.push(

@@ -11,7 +11,7 @@ import { masterKeyService } from '#node/admin/features/pki/master-key/master-key
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { hsmToken } from '#node/pki/hsm/process/token.ts';
-import { KeyHomeChore, type KeyHomePorts, OwnToken } from '#node/pki/keys/process/master-key-job.ts';
+import { MasterKeyJob, type MasterKeyJobPorts, OwnToken } from '#node/pki/keys/process/master-key-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
 import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
@@ -35,7 +35,7 @@ after(async () => {
   soft.remove();
 });
 
-const tell = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).tell();
+const tell = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).publish();
 
 describe('a token that ignores the guard of a key', () => {
   const IGNORES = `ignores ${pkcs11.CKA_WRAP_WITH_TRUSTED}`;
@@ -60,12 +60,12 @@ describe('a token that ignores the guard of a key', () => {
     await tell(ledger);
     assert.equal((await begin(ledger)).kind, 'done');
     faulty.be(IGNORES);
-    const chore = new KeyHomeChore({
+    const chore = new MasterKeyJob({
       ...{ node, ledger, log, leads: async () => true },
       token: new OwnToken({ node, ledger, hsm }),
       clusterKey: { settle: async () => true },
-    } as unknown as KeyHomePorts);
-    await chore.look();
+    } as unknown as MasterKeyJobPorts);
+    await chore.poll();
     assert.match(chore.problem, /lacks CKA_WRAP_WITH_TRUSTED/);
   });
 
@@ -116,9 +116,9 @@ describe('SoftHSM whose folder is away for a moment', () => {
     await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, { ...told, node: 'other' }, meta);
     let isTrusted: typeof hsm.isTrusted = async () => true;
     const own = new OwnToken({ node, ledger, hsm: { ...hsm, isTrusted: (asked) => isTrusted(asked) } });
-    const before = await own.tell();
+    const before = await own.publish();
     const publicKey = await hsm.wrappingKey({});
     isTrusted = () => hsm.isTrusted({ publicKey });
-    await whileAway(folder, async () => assert.deepEqual(await own.tell(), before));
+    await whileAway(folder, async () => assert.deepEqual(await own.publish(), before));
   });
 });

@@ -49,7 +49,7 @@ const naming = (point: PointShape): Made => person(ca, { more: [distributionPoin
 
 async function statusOf({ certificate }: Made): Promise<string | undefined> {
   const path = [certificate.der, ca.certificate.der];
-  const question = { path, others: [signer.certificate.der], patienceMs: 10_000 };
+  const question = { path, others: [signer.certificate.der], timeoutMs: 10_000 };
   return (await client.statusOf(question))[0]?.kind;
 }
 

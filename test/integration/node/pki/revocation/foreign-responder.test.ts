@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { responders } from '#node/pki/revocation/ocsp-client.ts';
+import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { freePort } from '../../../../support/free-port.ts';
@@ -21,7 +21,7 @@ const nowMs = Date.now();
 const valid = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };
 const ca = root(valid);
 const own = allowedRanges(['127.0.0.0/8']);
-const asked = responders({ exchange: (request) => guardedExchange(request, own) }, () => Date.now());
+const asked = ocspClient({ exchange: (request) => guardedExchange(request, own) }, () => Date.now());
 const stops: (() => Promise<void>)[] = [];
 after(() => Promise.all(stops.map((stop) => stop())));
 

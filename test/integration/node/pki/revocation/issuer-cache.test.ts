@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { fetchedIssuers } from '#node/pki/revocation/issuer-cache.ts';
+import { issuerCache } from '#node/pki/revocation/issuer-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import {
@@ -27,7 +27,7 @@ const cross = authority(root({ name: 'Other' }), 'Low').certificate;
 const files = new Map<string, Uint8Array | string>();
 const asked: string[] = [];
 const own = allowedRanges(['127.0.0.0/8']);
-const issuersOf = fetchedIssuers({ get: (request) => guardedGet(request, own) }, () => Date.now());
+const issuersOf = issuerCache({ get: (request) => guardedGet(request, own) }, () => Date.now());
 let server: Server;
 
 before(async () => {

@@ -192,7 +192,7 @@ describe('the socket for strangers’ questions', () => {
       const read = readOcspResponse(response);
       assert.ok(typeof read !== 'string');
       assert.ok(isSameId(read.answers[0]!.id, certificateIdOf(alice, issuing)));
-      await assert.rejects(client.call('statusOf', { path: [], others: [], patienceMs: 0 }), {
+      await assert.rejects(client.call('statusOf', { path: [], others: [], timeoutMs: 0 }), {
         code: 'no-such-method',
       });
     } finally {

@@ -19,7 +19,7 @@ import {
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { writeOcspRefusal, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
-import { responders } from '#node/pki/revocation/ocsp-client.ts';
+import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
 import {
   DAY,
   inFolder,
@@ -125,7 +125,7 @@ async function ours(respond: Respond, lists: ReadonlyMap<string, Uint8Array> = n
     return { kind: 'ok', status: 200, headers: {}, bytes } as const;
   };
   const clock = (): number => nowMs;
-  const ports = { ...statusPortsHere(lists, clock), responders: responders({ exchange }, clock) };
+  const ports = { ...statusPortsHere(lists, clock), responders: ocspClient({ exchange }, clock) };
   const { certificate: issuer } = ca;
   const question = { certificate: ann.certificate, issuer, anchor: issuer, others: [] };
   return (await certificateStatus(ports, question, 1000)).kind;

@@ -4,7 +4,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { type CertificateAuthority, certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { keepResponderCertificates } from '#node/pki/ca/responder-certificates.ts';
+import { startResponderCertificates } from '#node/pki/ca/responder-certificates.ts';
 import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { start as startValidate } from '#node/pki/revocation/start.ts';
@@ -54,7 +54,7 @@ export async function validateStage(): Promise<ValidateStage> {
   const feed = await feedModels(ledger, models);
   const ports = { ledger, keys };
   const options = { ports, models, node: 'gateway-1', log, nowMs: () => Date.now() };
-  const stopResponder = keepResponderCertificates({ ...options, folder: layout.responder });
+  const stopResponder = startResponderCertificates({ ...options, folder: layout.responder });
   const port = await freePort();
   const settings = settingsSchema.parse({
     data: layout.root,

@@ -6,7 +6,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { givenCertificate, wrongCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
+import { configuredCertificate, invalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { portProblem } from '#node/platform/config/start-problem.ts';
@@ -27,7 +27,7 @@ const key = made.key.export({ type: 'pkcs8', format: 'pem' }).toString();
 function given(cert: string | Uint8Array, keyText: string) {
   writeFileSync(join(folder, 'a.pem'), cert);
   writeFileSync(join(folder, 'a.key'), keyText);
-  return givenCertificate(settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n'), 'web');
+  return configuredCertificate(settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n'), 'web');
 }
 
 describe('the files of a TLS server', () => {
@@ -53,12 +53,14 @@ describe('the files of a TLS server', () => {
   it('that a renewal has spoilt are named for the alarm, also while the settings are being replaced', () => {
     given(certificate, key);
     const settings = settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n');
-    assert.deepEqual(wrongCertificateFiles(settings), []);
+    assert.deepEqual(invalidCertificateFiles(settings), []);
     rmSync(join(folder, 'a.key'));
     const problem = `${join(folder, 'a.key')} is not there`;
-    assert.deepEqual(wrongCertificateFiles(settings), [{ place: `${settings.file}:3: web.tlsKey`, problem }]);
+    assert.deepEqual(invalidCertificateFiles(settings), [
+      { place: `${settings.file}:3: web.tlsKey`, problem },
+    ]);
     rmSync(join(folder, 'sealgate.yaml'));
-    assert.deepEqual(wrongCertificateFiles(settings), [{ place: 'web.tlsKey', problem }]);
+    assert.deepEqual(invalidCertificateFiles(settings), [{ place: 'web.tlsKey', problem }]);
   });
 });
 

@@ -4,7 +4,7 @@ import { createServer, type IncomingHttpHeaders, type Server, type ServerRespons
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, describe, it } from 'node:test';
-import { askHkp } from '#node/pki/key-search/sources.ts';
+import { queryHkp } from '#node/pki/key-search/sources.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import { nextHop } from '#node/platform/fetch/http-client.ts';
@@ -71,7 +71,7 @@ describe('redirects', () => {
       response.writeHead(301, { location: target.url + path }).end(),
     );
     const fetch = { exchange: (request) => guardedExchange(request, own) } as FetchPort;
-    const answer = await askHkp(
+    const answer = await queryHkp(
       { server: url, authority: null },
       { fetch, address: 'bob@partner.test', timeoutMs: 60_000 },
     );

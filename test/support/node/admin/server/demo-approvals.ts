@@ -1,10 +1,7 @@
 /** Requests for consent for the management's own tests: one that waits, one that was used, kept in memory. */
-import { CHOSEN_ACTS, type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
-import type {
-  ApprovalRow,
-  ApprovalsService,
-} from '#node/admin/features/access/approvals/approvals-service.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { APPROVABLE_ACTIONS, type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
+import { type Actor } from '#node/admin/server/api/admin-request.ts';
+import { type ApprovalRow, type ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 
 const HOUR = 3_600_000;
 
@@ -61,8 +58,8 @@ export function demoApprovalsPort(
     },
     policy: async () => ({
       demandedFor: state.demandedFor,
-      acts: CHOSEN_ACTS,
-      persons: Object.fromEntries(CHOSEN_ACTS.map((act) => [act, 2])),
+      acts: APPROVABLE_ACTIONS,
+      persons: Object.fromEntries(APPROVABLE_ACTIONS.map((act) => [act, 2])),
     }),
     async setPolicy({ acts }, by) {
       state.demandedFor = acts;

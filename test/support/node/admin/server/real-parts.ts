@@ -12,7 +12,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -45,7 +45,7 @@ export async function realParts(): Promise<RealParts> {
   let aheadMs = 0;
   const nowMs = (): number => Date.now() + aheadMs;
   const settings = settingsSchema.parse({ data: layout.root });
-  const judge = certificateJudge(models, validationHere(nowMs), nowMs);
+  const judge = certificateValidator(models, validationHere(nowMs), nowMs);
   const authority = certificateAuthority({ ledger, keys }, SETTINGS);
   const parts = { settings, layout, log, ledger, keys, models, feed, judge, authority, nowMs };
   const by = (who: string, reason = 'test'): Actor => ({

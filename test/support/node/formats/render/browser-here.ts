@@ -1,5 +1,5 @@
 /** Debian's Chromium as the second renderer, without a process around it; shut in as far as this machine allows. */
-import { confinementHere, printOnce } from '#node/formats/render/chromium.ts';
+import { detectConfinement, printOnce } from '#node/formats/render/chromium.ts';
 import type { PrintPages } from '#node/formats/render/port.ts';
 
 export const CHROMIUM = process.env.SEALGATE_TEST_CHROMIUM ?? '/usr/bin/chromium';
@@ -7,6 +7,6 @@ export const CHROMIUM = process.env.SEALGATE_TEST_CHROMIUM ?? '/usr/bin/chromium
 const BUDGET = { program: CHROMIUM, timeoutMs: 100_000, memoryMb: 4000 };
 
 export function browserHere(budget: Partial<typeof BUDGET> = {}): PrintPages {
-  const confinement = confinementHere();
+  const confinement = detectConfinement();
   return (request) => printOnce(request, { ...BUDGET, ...budget }, confinement, false);
 }

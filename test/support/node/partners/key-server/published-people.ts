@@ -3,7 +3,7 @@
 import { publicKeys } from '#node/partners/key-server/backend/public-keys.ts';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
+import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { meta, type ScratchGateway, SETTINGS, scratchGateway } from '../../pki/ca/scratch-gateway.ts';
 
@@ -28,7 +28,7 @@ export async function publishedPeople(nowMs: () => number = Date.now): Promise<P
   await authority.ensure(now());
   await authority.enrol({ address: ALICE, name: 'Alice Adams' }, now());
   await authority.enrol({ address: BERT, name: 'Bert' }, now());
-  await equipOpenPgp(gateway.ports, { address: ALICE, name: 'Alice Adams', language: 'en' }, now());
+  await provisionOpenPgpKey(gateway.ports, { address: ALICE, name: 'Alice Adams', language: 'en' }, now());
   const update = async (): Promise<void> => {
     for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
   };

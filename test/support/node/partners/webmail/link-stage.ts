@@ -17,7 +17,7 @@ import { type Outbox, openOutbox } from '#node/partners/webmail/store/outbox.ts'
 import type { LostItem } from '#node/partners/webmail/store/sweep.ts';
 import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
-import type { WebmailFile, WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { readWebmailState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
 import { freePort } from '../../../free-port.ts';
 
@@ -40,7 +40,7 @@ export interface TestServer {
   readonly settings: () => SharedSettings | null;
   readonly lost: LostItem[];
   /** As the gateways know it; paired at the first word. */
-  wayAs(name: string, gateway?: TlsIdentity): Promise<WebmailWay>;
+  wayAs(name: string, gateway?: TlsIdentity): Promise<WebmailRoute>;
   /** A partner has written this. */
   write(name: string, text: string): void;
   stop(): Promise<void>;
@@ -110,7 +110,7 @@ export interface TestCourier {
   readonly courier: Courier;
   /** Names of the servers that came back. */
   readonly back: string[];
-  follow(...ways: readonly WebmailWay[]): void;
+  follow(...ways: readonly WebmailRoute[]): void;
   state(): WebmailState;
   /** Files of posts on the gateway. */
   posts(): string[];
@@ -132,7 +132,7 @@ export async function testCourier(
     ...{ layout, gateway, log, dial: dialHost, watch: watchedFolder, now: Date.now },
     onBack: (name) => back.push(name),
   });
-  let servers: readonly WebmailWay[] = [];
+  let servers: readonly WebmailRoute[] = [];
   return {
     ...{ courier, back },
     follow(...ways) {

@@ -7,7 +7,7 @@ import type { StoredEvent } from '#consensus/event-log.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import type { CaPorts, CaSettings } from '#node/pki/ca/ca-ports.ts';
 import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
-import type { ResidentParts } from '#node/pki/keys/process/hsm-keys.ts';
+import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
@@ -44,7 +44,7 @@ export interface ScratchGateway {
   stop(): Promise<void>;
 }
 
-export async function scratchGateway(hsm: ResidentParts['hsm'] = null): Promise<ScratchGateway> {
+export async function scratchGateway(hsm: HsmKeysDeps['hsm'] = null): Promise<ScratchGateway> {
   const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-ca-')));
   const log = await openLog(join(layout.root, 'log'));
   const ledger = {

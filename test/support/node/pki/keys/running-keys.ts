@@ -8,7 +8,7 @@ import { canonicalJson, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
 import type { MadeInHsm, SealedSecret, SecretPlace } from '#node/pki/keys/port.ts';
-import type { ResidentParts } from '#node/pki/keys/process/hsm-keys.ts';
+import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { type KeysLedger, type KeysToken, runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -117,7 +117,7 @@ export interface RunningKeys {
 
 export async function runningKeys(
   ledger: KeysLedger = memoryLedger(),
-  hsm: ResidentParts['hsm'] = null,
+  hsm: HsmKeysDeps['hsm'] = null,
   withToken: KeysToken | null = null,
   prepare: (layout: Layout) => Promise<void> = async () => {},
 ): Promise<RunningKeys> {

@@ -3,16 +3,16 @@
 import type { StatusPorts } from '#node/pki/revocation/certificate-status.ts';
 import { validation } from '#node/pki/revocation/certificate-status.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
-import { fetchedLists } from '#node/pki/revocation/crl-cache.ts';
-import type { ListFolder } from '#node/pki/revocation/crl-store.ts';
-import { fetchedIssuers } from '#node/pki/revocation/issuer-cache.ts';
+import { crlCache } from '#node/pki/revocation/crl-cache.ts';
+import type { CrlStore } from '#node/pki/revocation/crl-store.ts';
+import { issuerCache } from '#node/pki/revocation/issuer-cache.ts';
 import { KnownAuthorities } from '#node/pki/revocation/known-authorities.ts';
-import { responders } from '#node/pki/revocation/ocsp-client.ts';
+import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 
 const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
 
-export const NO_FOLDER: ListFolder = { read: async () => null, write: async () => {} };
+export const NO_FOLDER: CrlStore = { read: async () => null, write: async () => {} };
 
 /** `lists`: what is to be had, by address. */
 export function validationHere(
@@ -20,7 +20,7 @@ export function validationHere(
   lists: ReadonlyMap<string, Uint8Array> = new Map(),
 ): Omit<ValidateClient, 'close'> {
   const ports = statusPortsHere(lists, nowMs);
-  return { ...validation(ports, fetchedIssuers({ get: nobody }, nowMs)), revision: 1 };
+  return { ...validation(ports, issuerCache({ get: nobody }, nowMs)), revision: 1 };
 }
 
 /** Who may know of revocations, where these lists are to be had and nothing else. */
@@ -32,8 +32,8 @@ export function statusPortsHere(lists: ReadonlyMap<string, Uint8Array>, nowMs: (
   return {
     authorities: new KnownAuthorities(),
     local: { of: () => [] },
-    lists: fetchedLists({ get }, NO_FOLDER, nowMs),
-    responders: responders({ exchange: nobody }, nowMs),
+    lists: crlCache({ get }, NO_FOLDER, nowMs),
+    responders: ocspClient({ exchange: nobody }, nowMs),
     nowMs,
   };
 }

@@ -13,7 +13,7 @@ import { mailboxOf } from '#node/partners/webmail/front-end/visitor.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
-import type { WebmailWay } from '#node/storage/queue/webmail-state.ts';
+import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -47,7 +47,7 @@ after(async () => {
   await server?.remove();
 });
 
-async function deliver(way: WebmailWay): Promise<void> {
+async function deliver(way: WebmailRoute): Promise<void> {
   const { privateKey, publicKey } = newBoxKey();
   const lock = await lockWithPassword(TOLD, privateKey, false);
   const mailbox = mailboxOf(MIA, settingsNamed().nameKey);
@@ -90,7 +90,7 @@ it('a webmail server has nothing readable of a partner who has signed out', asyn
   const token =
     parsePairingToken(/SGW1\.\S+/.exec(server.output())?.[0] ?? '') ?? assert.fail(server.output());
   const { certificate, key } = await makeTlsIdentity('gateway', Date.now());
-  const way: WebmailWay = { name: 'dmz', ...token, identity: { certificate, key } };
+  const way: WebmailRoute = { name: 'dmz', ...token, identity: { certificate, key } };
   gateway.follow(way);
   const isPaired = async (): Promise<boolean> => (await (await fetch(server.url)).text()).includes('Example');
   await until(isPaired, SOON_MS, server.output);

@@ -1,9 +1,9 @@
 /** For what two persons have to agree. */
 import { describe, it } from 'node:test';
-import { consentPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
+import { approvalPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
 import { specification } from '../../specification.ts';
 
-const { given } = specification(consentPolicyDecider);
+const { given } = specification(approvalPolicyDecider);
 const demanded = { type: 'ConsentDemanded', acts: ['export-private-key'], at: 1 } as const;
 const demand = { type: 'DemandConsent', acts: ['export-private-key'], persons: 2, at: 1 } as const;
 

@@ -1,7 +1,11 @@
 /** One request for consent: who may approve it, for how long, and what it is good for. */
 import { describe, it } from 'node:test';
-import { type ApprovalEvent, approvalDecider, REQUEST_LASTS_MS } from '#domain/admin/approvals/approval.ts';
-import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
+import {
+  type ApprovalEvent,
+  approvalDecider,
+  REQUEST_LIFETIME_MS,
+} from '#domain/admin/approvals/approval.ts';
+import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { specification } from '../../specification.ts';
 
 const { given } = specification(approvalDecider);
@@ -12,7 +16,7 @@ const facts = {
   digest: 'd1',
   by: 'operator/anna',
 } as const;
-const asked: ApprovalEvent = { type: 'ApprovalAsked', ...facts, until: REQUEST_LASTS_MS + 1, at: 1 };
+const asked: ApprovalEvent = { type: 'ApprovalAsked', ...facts, until: REQUEST_LIFETIME_MS + 1, at: 1 };
 const approved: ApprovalEvent = { type: 'ApprovalGiven', by: 'operator/otto', at: 2 };
 const used: ApprovalEvent = { type: 'ApprovalUsed', by: 'operator/anna', at: 3 };
 const declined: ApprovalEvent = { type: 'ApprovalDeclined', by: 'operator/otto', at: 3 };
@@ -33,7 +37,7 @@ describe('a request for consent', () => {
     given(asked)
       .when(approve('operator/otto', ['export-private-key']))
       .records(approved);
-    given(asked).when(approve('operator/otto', CHOSEN_ACTS)).records(approved);
+    given(asked).when(approve('operator/otto', APPROVABLE_ACTIONS)).records(approved);
     given(asked, approved)
       .when(approve('operator/otto', ['export-private-key']))
       .recordsNothing();
@@ -43,8 +47,8 @@ describe('a request for consent', () => {
   });
 
   it('is never approved by who asked, nor by somebody without a name', () => {
-    given(asked).when(approve('operator/anna', CHOSEN_ACTS)).refuses('own-request');
-    given(asked).when(approve('cli', CHOSEN_ACTS)).refuses('not-a-person');
+    given(asked).when(approve('operator/anna', APPROVABLE_ACTIONS)).refuses('own-request');
+    given(asked).when(approve('cli', APPROVABLE_ACTIONS)).refuses('not-a-person');
   });
 
   it('is good for what was asked, once, and for who asked', () => {
@@ -76,7 +80,7 @@ describe('a request for consent', () => {
   });
 
   it('ends by itself, approved or not', () => {
-    const late = REQUEST_LASTS_MS + 1;
+    const late = REQUEST_LIFETIME_MS + 1;
     given(asked)
       .when(approve('operator/otto', ['export-private-key'], late))
       .refuses('request-ended');

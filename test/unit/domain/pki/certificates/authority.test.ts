@@ -5,7 +5,7 @@ import {
   type AuthorityEvent,
   type AuthorityFacts,
   authorityDecider,
-  linesOfCrl,
+  crlEntries,
   nextCrlNumber,
 } from '#domain/pki/certificates/authority.ts';
 import {
@@ -87,20 +87,20 @@ describe('the own authority', () => {
     const other: AuthorityEvent = { ...revoked, serial: '0b', notAfter: 900, at: 4 };
     const state = given(created, revoked, other).state();
     assert.deepEqual(
-      linesOfCrl(state, 500).map((line) => line.serial),
+      crlEntries(state, 500).map((line) => line.serial),
       ['0a', '0b'],
     );
-    assert.deepEqual(linesOfCrl(state, 501), [
+    assert.deepEqual(crlEntries(state, 501), [
       { serial: '0b', reason: 'superseded', notAfter: 900, revokedAt: 4 },
     ]);
-    assert.deepEqual(linesOfCrl(given().state(), 1), []);
+    assert.deepEqual(crlEntries(given().state(), 1), []);
   });
   it('folds 20,000 revocations without delay', () => {
     let state = authorityDecider.evolve(authorityDecider.zero, created);
     for (let i = 0; i < 20_000; i++) {
       state = authorityDecider.evolve(state, { ...revoked, serial: i.toString(16) });
     }
-    assert.equal(linesOfCrl(state, 1).length, 20_000);
+    assert.equal(crlEntries(state, 1).length, 20_000);
   });
 });
 

@@ -1,9 +1,9 @@
 /** What people are told to end soon, each thing once. */
 import { it } from 'node:test';
-import { endingNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
+import { expiryNoticeDecider } from '#domain/pki/certificates/expiry-notice.ts';
 import { specification } from '../../specification.ts';
 
-const { given } = specification(endingNoticeDecider);
+const { given } = specification(expiryNoticeDecider);
 const [first, next] = [
   { thing: 'receive.tlsCertificate', endsAt: 90 },
   { thing: 'receive.tlsCertificate', endsAt: 180 },

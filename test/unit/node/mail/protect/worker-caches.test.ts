@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { announce } from '#node/mail/protect/pipeline/decrypt/report-signer.ts';
 import { judgedSigner } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
-import type { SignerAnswer } from '#node/pki/validation/port.ts';
+import type { SignerResult } from '#node/pki/validation/port.ts';
 
 const IDENTITY = { name: 'Bob', addresses: [], fingerprint: 'ab', issuer: 'CA', claimedAtMs: null };
 
-function counting(answers: (SignerAnswer | null)[]): { ask: Ask; count: () => number } {
+function counting(answers: (SignerResult | null)[]): { ask: Ask; count: () => number } {
   let count = 0;
   const ask = (async () => answers[Math.min(count++, answers.length - 1)]) as unknown as Ask;
   return { ask, count: () => count };

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { endingSoon, endingsOf, isRoutine } from '#node/pki/ca/expiries.ts';
+import { expiringSoon, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -21,7 +21,7 @@ function endings(...happenings: Happening[]) {
   const models = new ReadModels();
   for (const event of recorded(...happenings)) models.apply(event);
   const root = '/no-such-data-folder';
-  return endingsOf(
+  return listExpiries(
     { models, settings: settingsSchema.parse({ data: root }), layout: layoutOf(root) },
     NOW,
     Number.POSITIVE_INFINITY,
@@ -61,8 +61,8 @@ describe('what ends soon', () => {
       rows.map(({ what }) => what),
       ['partner-certificate', 'trust-anchor'],
     );
-    assert.deepEqual(endingSoon(rows, NOW), { count: 1, name: 'CN=CA', endsAtMs: NOW + 20 * DAY });
-    assert.equal(endingSoon(rows, NOW - 30 * DAY), null);
+    assert.deepEqual(expiringSoon(rows, NOW), { count: 1, name: 'CN=CA', endsAtMs: NOW + 20 * DAY });
+    assert.equal(expiringSoon(rows, NOW - 30 * DAY), null);
   });
 
   it('knows the TLS certificates that this gateway makes for itself', (test) => {
@@ -75,7 +75,7 @@ describe('what ends soon', () => {
       writeFileSync(certificatePath(folder), new NodeCertificate(certificate.der).toString());
     }
     const settings = settingsSchema.parse({ data: root, web: { tls: 'own-ca' }, publish: { tls: 'own-ca' } });
-    const rows = endingsOf({ models: new ReadModels(), settings, layout }, NOW, 0);
+    const rows = listExpiries({ models: new ReadModels(), settings, layout }, NOW, 0);
     assert.deepEqual(
       rows.map(({ what, name }) => [what, name]),
       [

@@ -59,7 +59,7 @@ describe('a key server', () => {
     assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
     await found.ask('Server', 'bob+news@partner.example', 1000);
     assert.deepEqual(found.sourcesFor(bob, methods), []);
-    assert.equal(formatReason(found.saidOf(bob)), 'Server: no key found');
+    assert.equal(formatReason(found.summaryFor(bob)), 'Server: no key found');
     stage.nowMs += HOUR;
     assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
   });
@@ -78,7 +78,7 @@ describe('a key server', () => {
     for (const address of [bob, bob, 'ann@other.example']) {
       assert.deepEqual(found.sourcesFor(address, methods), ['Server']);
       assert.equal((await found.ask('Server', address, 1000)).kind, 'silent');
-      assert.equal(await found.hasNews(address, methods), false);
+      assert.equal(await found.hasNewKeys(address, methods), false);
       found.used('Server', address);
     }
     assert.equal(stage.asked, 1);
@@ -168,7 +168,7 @@ it('a slow key server may finish its response, and gets no further requests mean
   const { stage, found } = searched();
   const slow = Promise.withResolvers<ExchangeResult>();
   stage.answer = () => slow.promise;
-  const news = found.hasNews(bob, methods);
+  const news = found.hasNewKeys(bob, methods);
   assert.ok(stage.timeoutMs >= 60_000);
   t.mock.timers.tick(1000);
   assert.equal(await news, false);
@@ -260,15 +260,15 @@ describe('a mail that waits for a key', () => {
     const { stage, found } = searched();
     await found.ask('Server', bob, 1000);
     stage.answer = async () => has('key');
-    assert.equal(await found.hasNews(bob, methods), false, 'within the hour nobody is asked');
+    assert.equal(await found.hasNewKeys(bob, methods), false, 'within the hour nobody is asked');
     stage.nowMs += HOUR;
-    assert.equal(await found.hasNews(bob, methods), true);
+    assert.equal(await found.hasNewKeys(bob, methods), true);
     await found.ask('Server', bob, 1000); // The mail is tried, and the key does not serve.
     found.used('Server', bob);
     stage.nowMs += HOUR;
-    assert.equal(await found.hasNews(bob, methods), false);
+    assert.equal(await found.hasNewKeys(bob, methods), false);
     stage.answer = async () => has('another key');
     stage.nowMs += HOUR;
-    assert.equal(await found.hasNews(bob, methods), true);
+    assert.equal(await found.hasNewKeys(bob, methods), true);
   });
 });

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type KeySource, keySourceSchema } from '#domain/pki/partners/key-search.ts';
-import { askSource } from '#node/pki/key-search/sources.ts';
+import { querySource } from '#node/pki/key-search/sources.ts';
 import type { DirectorySearch, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
 const key = Buffer.from('a key');
@@ -31,7 +31,7 @@ async function ask(
       return Buffer.isBuffer(answer) ? { kind: 'ok', status: 200, headers: {}, bytes: answer } : answer;
     },
   } as unknown as FetchPort;
-  return { asked, answer: await askSource(one, keys, { fetch, address, timeoutMs: 1000 }) };
+  return { asked, answer: await querySource(one, keys, { fetch, address, timeoutMs: 1000 }) };
 }
 
 describe('a Web Key Directory', () => {
@@ -92,11 +92,11 @@ describe('a directory', () => {
     const user = { dn: 'cn=reader', password: 'token' };
     const server = 'ldap://directory.example';
     const directory = source({ kind: 'ldap', server, base: 'o=x', filter: '(mail=%a)', user });
-    await askSource(directory, keys, { fetch, address: 'a*)(uid=\\@example.org', timeoutMs: 1000 });
+    await querySource(directory, keys, { fetch, address: 'a*)(uid=\\@example.org', timeoutMs: 1000 });
     assert.equal(searches[0]?.filter, '(mail=a\\2a\\29\\28uid=\\5c@example.org)');
     assert.deepEqual(searches[0]?.user, { dn: 'cn=reader', password: 'secret' });
     for (const local of ['cash$$desk', 'r$&d', "pay$'day", 'a$`b', '%a']) {
-      await askSource(directory, keys, { fetch, address: `${local}@example.org`, timeoutMs: 1000 });
+      await querySource(directory, keys, { fetch, address: `${local}@example.org`, timeoutMs: 1000 });
       assert.equal(searches.at(-1)?.filter, `(mail=${local}@example.org)`);
     }
   });

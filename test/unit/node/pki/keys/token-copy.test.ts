@@ -5,8 +5,8 @@ import pino from 'pino';
 import { KEY_HOME_STREAM, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
-  KeyHomeChore,
-  type KeyHomePorts,
+  MasterKeyJob,
+  type MasterKeyJobPorts,
   OwnToken,
   type OwnTokenPorts,
 } from '#node/pki/keys/process/master-key-job.ts';
@@ -27,25 +27,25 @@ it('a gateway with such a copy says which trust is missing while it lacks the cl
   const missing = async () =>
     missingForTokens(foldStream(keyHomeDecider, await ledger.readStream(KEY_HOME_STREAM)), gateways);
   let hasKey = false;
-  const chore = new KeyHomeChore({
+  const chore = new MasterKeyJob({
     ...{ node: 'copy', ledger, log: pino({ level: 'silent' }), leads: async () => false },
     token: new OwnToken({ node: 'copy', ledger, hsm }),
     clusterKey: { settle: async () => hasKey },
-  } as unknown as KeyHomePorts);
-  await new OwnToken({ node: 'original', ledger, hsm }).tell();
-  await chore.look();
+  } as unknown as MasterKeyJobPorts);
+  await new OwnToken({ node: 'original', ledger, hsm }).publish();
+  await chore.poll();
   assert.deepEqual(await missing(), []);
   const meta = { requestId: 'move', actor: 'operator/admin', reason: 'a test', atMs: 1 };
   const begin = { type: 'BeginKeyMove', to: 'token', gateways, at: 1 } as const;
   await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, begin, meta);
 
-  for (let look = 0; look < 2; look++) await chore.look();
+  for (let look = 0; look < 2; look++) await chore.poll();
   assert.deepEqual(await missing(), [
     { node: 'original', missing: 'trust', of: 'copy' },
     { node: 'copy', missing: 'trust', of: 'original' },
   ]);
   // Devices of a group copy it by themselves, a moment later.
   hasKey = true;
-  for (let look = 0; look < 2; look++) await chore.look();
+  for (let look = 0; look < 2; look++) await chore.poll();
   assert.deepEqual(await missing(), []);
 });

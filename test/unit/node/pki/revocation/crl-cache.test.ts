@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { fetchedLists } from '#node/pki/revocation/crl-cache.ts';
-import { listFolder } from '#node/pki/revocation/crl-store.ts';
+import { crlCache } from '#node/pki/revocation/crl-cache.ts';
+import { crlStore } from '#node/pki/revocation/crl-store.ts';
 import type { FetchResult, GetRequest } from '#node/platform/fetch/port.ts';
 import { root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
@@ -36,26 +36,26 @@ function server(): { asked: string[]; away: boolean; get(request: { url: string 
 
 it('a list serves after a restart, and while its server is away', async () => {
   const path = join(place, 'restart');
-  const folder = listFolder(path, fail);
+  const folder = crlStore(path, fail);
   const web = server();
   let nowMs = Date.now();
-  await fetchedLists(web, folder, () => nowMs).refresh([ONE]);
+  await crlCache(web, folder, () => nowMs).refresh([ONE]);
   await folder.write('http://lists.example/other.crl', octets); // Behind the first.
 
-  const restarted = fetchedLists(web, folder, () => nowMs);
+  const restarted = crlCache(web, folder, () => nowMs);
   await restarted.refresh([ONE]);
   assert.equal(restarted.at([ONE]).length, 1);
   assert.deepEqual(web.asked, [ONE]); // It is of this hour.
 
   nowMs += 2 * 3_600_000;
   web.away = true;
-  const later = fetchedLists(web, folder, () => nowMs);
+  const later = crlCache(web, folder, () => nowMs);
   await later.refresh([ONE]);
   assert.equal(later.at([ONE]).length, 1);
   assert.deepEqual(later.problems([ONE]), [`${ONE}: away`]);
 
   for (const name of readdirSync(path)) writeFileSync(join(path, name), 'damaged');
-  const damaged = fetchedLists(web, folder, () => nowMs);
+  const damaged = crlCache(web, folder, () => nowMs);
   await damaged.refresh([ONE]);
   assert.equal(damaged.at([ONE]).length, 0);
 });
@@ -63,8 +63,8 @@ it('a list serves after a restart, and while its server is away', async () => {
 it('what was used last stays in memory, the others come back from the disk', async () => {
   const web = server();
   const urls = [1, 2, 3].map((n) => `http://lists.example/${n}.crl`);
-  const folder = listFolder(join(place, 'memory'), fail);
-  const lists = fetchedLists(web, folder, () => Date.now(), octets.length * 2);
+  const folder = crlStore(join(place, 'memory'), fail);
+  const lists = crlCache(web, folder, () => Date.now(), octets.length * 2);
   for (const url of urls) await lists.refresh([url]);
   assert.deepEqual(
     lists.at(urls).map(({ url }) => url),
@@ -78,7 +78,7 @@ it('what was used last stays in memory, the others come back from the disk', asy
 
 it('the folder does not grow over its limit', async () => {
   const path = join(place, 'small');
-  const folder = listFolder(path, fail, 250);
+  const folder = crlStore(path, fail, 250);
   for (const [i, url] of ['a', 'b', 'c'].entries()) {
     await folder.write(url, new Uint8Array(100));
     for (const name of readdirSync(path)) {
@@ -102,8 +102,8 @@ it('a CRL is fetched again at its nextUpdate, conditionally, also after a restar
     sent.push(request.validators);
     return response;
   };
-  const folder = listFolder(join(place, 'expiring'), fail);
-  const running = fetchedLists({ get }, folder, () => nowMs);
+  const folder = crlStore(join(place, 'expiring'), fail);
+  const running = crlCache({ get }, folder, () => nowMs);
   await running.refresh([ONE]);
   nowMs = nextUpdateMs + 1;
   response = served(new Uint8Array(), { notModified: true }); // The CA is late.
@@ -112,7 +112,7 @@ it('a CRL is fetched again at its nextUpdate, conditionally, also after a restar
 
   await folder.written();
   response = served(octets);
-  const restarted = fetchedLists({ get }, folder, () => nowMs);
+  const restarted = crlCache({ get }, folder, () => nowMs);
   await restarted.refresh([ONE]);
   assert.deepEqual(sent, [undefined, validators, validators]);
   assert.ok(Buffer.from(octets).equals(restarted.at([ONE])[0]!.crl.der));
@@ -126,7 +126,7 @@ it('a slow download continues in the background, and is started once', async () 
     requests += 1;
     return download.promise;
   };
-  const lists = fetchedLists({ get }, NO_FOLDER, Date.now, undefined, 1);
+  const lists = crlCache({ get }, NO_FOLDER, Date.now, undefined, 1);
   for (const _ of [1, 2]) await lists.refresh([ONE]);
   assert.deepEqual(lists.problems([ONE]), [`${ONE}: the download has not finished`]);
   download.resolve(served(octets));
@@ -139,7 +139,7 @@ it('a rate-limited CRL server is asked again as Retry-After says', async () => {
   const retryAtMs = nowMs + 600_000;
   const get = async (): Promise<FetchResult> =>
     nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : served(octets);
-  const lists = fetchedLists({ get }, NO_FOLDER, () => nowMs);
+  const lists = crlCache({ get }, NO_FOLDER, () => nowMs);
   for (const [atMs, count] of [
     [nowMs, 0],
     [retryAtMs - 1, 0],

@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import pino from 'pino';
 import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
-import { fetchedLists } from '#node/pki/revocation/crl-cache.ts';
+import { crlCache } from '#node/pki/revocation/crl-cache.ts';
 import { KnownAuthorities } from '#node/pki/revocation/known-authorities.ts';
-import { localLists } from '#node/pki/revocation/local-crls.ts';
-import { responders } from '#node/pki/revocation/ocsp-client.ts';
+import { localCrls } from '#node/pki/revocation/local-crls.ts';
+import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
 import {
   DAY,
   NOW,
@@ -30,9 +30,9 @@ const clock = (): number => nowMs;
 const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
 const ports = {
   authorities: new KnownAuthorities(),
-  local: localLists(folder, pino({ level: 'silent' }), clock),
-  lists: fetchedLists({ get: nobody }, NO_FOLDER, clock),
-  responders: responders({ exchange: nobody }, clock),
+  local: localCrls(folder, pino({ level: 'silent' }), clock),
+  lists: crlCache({ get: nobody }, NO_FOLDER, clock),
+  responders: ocspClient({ exchange: nobody }, clock),
   nowMs: clock,
 };
 const ca = root();

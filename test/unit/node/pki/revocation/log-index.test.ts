@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deserialize, serialize } from 'node:v8';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { LogKnowledge, type SavedKnowledge } from '#node/pki/revocation/log-index.ts';
+import { LogIndex, type SavedLogIndex } from '#node/pki/revocation/log-index.ts';
 import { DAY, NOW, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
 import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
@@ -39,8 +39,8 @@ const revoked = {
   at: NOW,
 } as const;
 
-function ofHistory(): LogKnowledge {
-  const knowledge = new LogKnowledge();
+function ofHistory(): LogIndex {
+  const knowledge = new LogIndex();
   const history = recorded(
     {
       authority: 'internal',
@@ -55,9 +55,9 @@ function ofHistory(): LogKnowledge {
   return knowledge;
 }
 
-function restored(knowledge: LogKnowledge): LogKnowledge {
-  const again = new LogKnowledge();
-  again.restore(deserialize(serialize(knowledge.save())) as SavedKnowledge);
+function restored(knowledge: LogIndex): LogIndex {
+  const again = new LogIndex();
+  again.restore(deserialize(serialize(knowledge.save())) as SavedLogIndex);
   return again;
 }
 

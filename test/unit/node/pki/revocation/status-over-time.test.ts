@@ -5,9 +5,9 @@ import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
-import type { ListFolder, StoredList } from '#node/pki/revocation/crl-store.ts';
-import { fetchedIssuers } from '#node/pki/revocation/issuer-cache.ts';
-import { responders } from '#node/pki/revocation/ocsp-client.ts';
+import type { CrlStore, StoredCrl } from '#node/pki/revocation/crl-store.ts';
+import { issuerCache } from '#node/pki/revocation/issuer-cache.ts';
+import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
 import type { ExchangeRequest, ExchangeResult, FetchResult } from '#node/platform/fetch/port.ts';
 import { DAY, NOW, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
@@ -32,8 +32,8 @@ function setUp(waitMs?: number) {
   let nowMs = NOW;
   const ocsp: { status?: OcspCertStatus | undefined; ageMs?: number; delay?: Promise<void> } = {};
   const lists = new Map<string, Uint8Array>();
-  const files = new Map<string, StoredList>();
-  const folder: ListFolder = {
+  const files = new Map<string, StoredCrl>();
+  const folder: CrlStore = {
     read: async (key) => files.get(key) ?? null,
     write: async (key, octets) => void files.set(key, { octets, fetchedAtMs: nowMs }),
   };
@@ -51,7 +51,7 @@ function setUp(waitMs?: number) {
   const clock = (): number => nowMs;
   const start = () => ({
     ...statusPortsHere(lists, clock),
-    responders: responders({ exchange }, clock, folder, waitMs),
+    responders: ocspClient({ exchange }, clock, folder, waitMs),
   });
   let ports = start();
   return {
@@ -61,10 +61,10 @@ function setUp(waitMs?: number) {
     restart() {
       ports = start();
     },
-    async statusAfter(ms: number, patienceMs = 2000) {
+    async statusAfter(ms: number, timeoutMs = 2000) {
       nowMs += ms;
       const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, others: [] };
-      return (await certificateStatus(ports, question, patienceMs)).kind;
+      return (await certificateStatus(ports, question, timeoutMs)).kind;
     },
   };
 }
@@ -155,7 +155,7 @@ describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
 
   it('with a CA certificate answers the next question', async () => {
     const slow = Promise.withResolvers<FetchResult>();
-    const issuersOf = fetchedIssuers({ get: () => slow.promise }, () => NOW, 1);
+    const issuersOf = issuerCache({ get: () => slow.promise }, () => NOW, 1);
     await assert.rejects(issuersOf(certificate.der), /no answer within/);
     slow.resolve({ kind: 'ok', bytes: ca.certificate.der, mediaType: '' });
     await new Promise(setImmediate);
@@ -169,7 +169,7 @@ it('a timeout of LDAP or a web firewall is not taken for a missing CA certificat
     ['http://ca.example/ca.cer', { kind: 'failed', detail: 'status 202', status: 202 }],
   ] as const) {
     const { der } = person(ca, { more: [accessTo({ issuer })] }).certificate;
-    await assert.rejects(fetchedIssuers({ get: async () => end }, () => NOW)(der), {
+    await assert.rejects(issuerCache({ get: async () => end }, () => NOW)(der), {
       code: 'issuer-unavailable',
     });
   }

@@ -4,8 +4,8 @@ import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { encryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
-import { fetchedIssuers } from '#node/pki/revocation/issuer-cache.ts';
-import { certificateJudge } from '#node/pki/validation/certificate-validator.ts';
+import { issuerCache } from '#node/pki/revocation/issuer-cache.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { DAY, make, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
@@ -34,15 +34,15 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
     const models = new ReadModels();
     const [last, ...before] = recorded(...history).reverse();
     for (const event of before.reverse()) models.apply(event);
-    const judge = certificateJudge(
+    const judge = certificateValidator(
       models,
       validationHere(() => at),
       () => at,
     );
     const question = { certificate: bob.certificate.der, others: [below.certificate.der], atMs: at };
-    assert.equal((await judge.judgeSigner(question)).problem, null);
+    assert.equal((await judge.validateSigner(question)).problem, null);
     models.apply(last!);
-    assert.equal((await judge.judgeSigner(question)).problem, 'not-trusted');
+    assert.equal((await judge.validateSigner(question)).problem, 'not-trusted');
   });
 }
 
@@ -54,7 +54,7 @@ it('asks whether a certificate from a directory is revoked, although nobody has 
   for (const one of recorded({ certificate: facts.sha256, event })) models.apply(one);
   const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
   const isRevokedWith = (fetched: Uint8Array): Promise<boolean> =>
-    certificateJudge(
+    certificateValidator(
       models,
       {
         ...validationHere(() => at),
@@ -85,8 +85,8 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   let nowMs = at;
   const clock = (): number => nowMs;
   let response: FetchResult;
-  const fetchIssuers = fetchedIssuers({ get: async () => response }, clock);
-  const judge = certificateJudge(
+  const fetchIssuers = issuerCache({ get: async () => response }, clock);
+  const judge = certificateValidator(
     models,
     { ...validationHere(clock), issuersOf: ({ certificate }) => fetchIssuers(certificate) },
     clock,
@@ -97,7 +97,7 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
     return encryptionCertificate(models.certificates.ofAddress('ann@partner.example'), judge, nowMs);
   };
   const signatureProblem = async () =>
-    (await judge.judgeSigner({ certificate: signer, others: [], atMs: nowMs })).problem;
+    (await judge.validateSigner({ certificate: signer, others: [], atMs: nowMs })).problem;
   const busy = await chosenAfter({ kind: 'failed', detail: 'status 503', status: 503 });
   assert.deepEqual([busy.found, busy.unchecked?.why], [null, 'http://ca.example/issuing.cer: status 503']);
   assert.equal(await signatureProblem(), 'issuer-unavailable');
@@ -114,14 +114,14 @@ it('checks a trusted certificate again soon if its CA did not respond in time', 
   for (const one of recorded({ certificate: facts.sha256, event })) models.apply(one);
   const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
   let nowMs = at;
-  const judge = certificateJudge(
+  const judge = certificateValidator(
     models,
     {
       ...validationHere(() => nowMs),
       issuersOf: async () => [below.certificate.der],
       statusOf: async () => [
         nowMs === at
-          ? { kind: 'unknown', why: 'slow', nobodySays: false }
+          ? { kind: 'unknown', why: 'slow', noSource: false }
           : { kind: 'revoked', atMs: at - DAY, reason: 'keyCompromise' },
       ],
     },

@@ -27,12 +27,12 @@ it('an issuer that publishes no list is asked about once a minute', async () => 
     const path = [certificate, issuer.certificate];
     const statuses = await issuers.statusOf(path, () => {
       asked += 1;
-      return validate.statusOf({ path: path.map(({ der }) => der), others: [], patienceMs: 0 });
+      return validate.statusOf({ path: path.map(({ der }) => der), others: [], timeoutMs: 0 });
     });
     return statuses[0];
   };
   const first = await statusOf(partner('bob'));
-  assert.ok(first?.kind === 'unknown' && first.nobodySays);
+  assert.ok(first?.kind === 'unknown' && first.noSource);
   assert.deepEqual(await statusOf(partner('eve')), first);
   assert.equal(asked, 1);
   await statusOf(partner('dan', { more: [distributionPoints({ at: 'http://partner.example/a.crl' })] }));

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { randomOctets } from '#node/storage/spool/random-pool.ts';
+import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 
 it('random octets are others each time, as many as were asked for, and stay as they are', () => {
   const sizes = [4, 16, 32, 100];
-  const all = Array.from({ length: 2000 }, (_, i) => randomOctets(sizes[i % sizes.length] as number));
+  const all = Array.from({ length: 2000 }, (_, i) => pooledRandomBytes(sizes[i % sizes.length] as number));
   const texts = all.map((octets) => octets.toString('hex'));
   for (const [i, octets] of all.entries()) assert.equal(octets.length, sizes[i % sizes.length]);
   const salts = texts.filter((text) => text.length >= 32).map((text) => text.slice(0, 32));

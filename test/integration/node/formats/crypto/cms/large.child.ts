@@ -10,7 +10,7 @@ import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { leftBehind } from '#node/storage/spool/minor-gc.ts';
+import { noteGarbage } from '#node/storage/spool/minor-gc.ts';
 import { signerOf } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
 const [keyFile, certificateFile, sizeText, cipher] = process.argv.slice(2) as [
@@ -43,7 +43,7 @@ function* watched(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   let count = 0;
   for (const piece of pieces) {
     if (count++ % 16 === 0) watch();
-    leftBehind(PIECE_BYTES); // As reading and writing the sealed files does in the gateway.
+    noteGarbage(PIECE_BYTES); // As reading and writing the sealed files does in the gateway.
     yield piece;
   }
 }

@@ -1,7 +1,7 @@
 /** Certifications of ours, as GnuPG checks them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { certifiedKey, type Word } from '#node/formats/crypto/openpgp/certify-key.ts';
+import { type Certification, certifiedKey } from '#node/formats/crypto/openpgp/certify-key.ts';
 import { keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
@@ -21,7 +21,7 @@ after(async () => {
   await ours.gateway.stop();
 });
 
-const certified = (publicKey: Uint8Array, word: Word): Promise<Uint8Array> =>
+const certified = (publicKey: Uint8Array, word: Certification): Promise<Uint8Array> =>
   certifiedKey(publicKey, ours.signer(company), word, Date.now());
 
 /** Lines of `--check-sigs` about signatures of others on user ids: the kind, whether it is right, the class. */

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
-import { withNewerCopy } from '#node/formats/crypto/openpgp/merge-key.ts';
+import { mergeKey } from '#node/formats/crypto/openpgp/merge-key.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { describeKey, type OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
@@ -29,7 +29,7 @@ after(() => gpg.close());
 
 const exported = (): Buffer => gpg.mustRun(['--export', bob]);
 const added = async (copy: Uint8Array, known: Uint8Array = first): Promise<OpenPgpKeyDescription | null> => {
-  const whole = await withNewerCopy(known, copy, Date.now());
+  const whole = await mergeKey(known, copy, Date.now());
   return whole && describeKey(whole, Date.now());
 };
 

@@ -1,7 +1,7 @@
 /** Keys of ours that last longer or are revoked, as GnuPG reads them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { prolongedKey, revokedKey } from '#node/formats/crypto/openpgp/renew-key.ts';
+import { revokedKey, withExtendedExpiry } from '#node/formats/crypto/openpgp/renew-key.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import { OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
 
@@ -34,7 +34,7 @@ describe('a key of ours', () => {
       const key = await ours.make(algorithm, address);
       const end = Math.floor(Date.now() / 1000) * 1000 + 500 * DAY_MS;
       gpg.mustRun(['--import'], key.publicKey);
-      const longer = await prolongedKey(ours.signer(key), end, Date.now() + DAY_MS / 2);
+      const longer = await withExtendedExpiry(ours.signer(key), end, Date.now() + DAY_MS / 2);
       const later = ['--faked-system-time', `${Math.floor(Date.now() / 1000) + 86_400}`];
       gpg.mustRun([...later, '--import'], longer);
       assert.deepEqual(seen(address), [

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { after, describe, it } from 'node:test';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
-import { readTimeStampAnswer, writeTimeStampQuery } from '#node/formats/crypto/time-stamp/query.ts';
+import { readTimeStampResponse, writeTimeStampQuery } from '#node/formats/crypto/time-stamp/query.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import { MAIL, read, request } from '../../../../../support/node/formats/crypto/cms/messages.ts';
 import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
@@ -21,7 +21,7 @@ const queryFor = (over: Uint8Array, policy: string | null = null, nonce = 0xfedc
   writeTimeStampQuery({ imprint: createHash('sha256').update(over).digest(), nonce, policy });
 
 function stampOver(over: Uint8Array, policy?: string): Uint8Array {
-  const answer = readTimeStampAnswer(clock.answer(queryFor(over, policy)));
+  const answer = readTimeStampResponse(clock.answer(queryFor(over, policy)));
   if (answer.kind === 'refused') throw new Error(answer.why);
   return answer.token;
 }
@@ -40,13 +40,13 @@ describe('a time stamp', () => {
   });
 
   it('is refused in words', () => {
-    const refusal = (query: Uint8Array) => readTimeStampAnswer(clock.answer(query));
+    const refusal = (query: Uint8Array) => readTimeStampResponse(clock.answer(query));
     assert.deepEqual(refusal(queryFor(text, '1.9.9')), {
       kind: 'refused',
       why: 'it does not stamp by the policy that is asked for; it says: Requested policy is not supported.',
     });
     assert.equal(refusal(Buffer.from('nonsense')).kind, 'refused');
-    const page = readTimeStampAnswer(Buffer.from('<html>Please sign in</html>'));
+    const page = readTimeStampResponse(Buffer.from('<html>Please sign in</html>'));
     assert.deepEqual(page, {
       kind: 'refused',
       why: 'what it sent is no answer to a request for a time stamp',

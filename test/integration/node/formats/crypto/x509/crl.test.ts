@@ -19,7 +19,7 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, type SignedList, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { crlVerdict, type VerifiedCrl, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import {
@@ -55,10 +55,10 @@ const issue = (lines: readonly RevokedSerial[], thisUpdateMs = NOW, number = 1) 
     { issuer: ca.certificate, lines, number, thisUpdateMs, nextUpdateMs: thisUpdateMs + 7 * DAY },
     softwareSigner(ca.key),
   );
-const listsOf = (...ders: readonly Uint8Array[]): SignedList[] =>
-  ders.map((der) => signedList(readCrl(der), ca.certificate) ?? assert.fail('not signed by the CA'));
-const ask = (lists: readonly SignedList[], who = alice, atMs = NOW) =>
-  listVerdict(lists, who.certificate, atMs).kind;
+const listsOf = (...ders: readonly Uint8Array[]): VerifiedCrl[] =>
+  ders.map((der) => verifiedCrl(readCrl(der), ca.certificate) ?? assert.fail('not signed by the CA'));
+const ask = (lists: readonly VerifiedCrl[], who = alice, atMs = NOW) =>
+  crlVerdict(lists, who.certificate, atMs).kind;
 
 const entryOf = (crl: Crl, serial: string, issuer = ca.certificate) =>
   crl.find({ serialOctets: Buffer.from(serial, 'hex'), issuer: issuer.subject });
@@ -218,8 +218,8 @@ describe('what CRLs say about a certificate', () => {
   });
   it('a list of another key, or by a CA that must not sign lists, is not taken', async () => {
     const list = readCrl(await issue([]));
-    assert.equal(signedList(list, root().certificate), null);
-    assert.equal(signedList(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
+    assert.equal(verifiedCrl(list, root().certificate), null);
+    assert.equal(verifiedCrl(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
   });
   it('a list with a limited scope says nothing beyond it', () => {
     const scope = (...fields: DerNode[]) =>

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { breachesOfRootProfile } from '#node/formats/crypto/x509/authority-profile.ts';
+import { rootProfileViolations } from '#node/formats/crypto/x509/authority-profile.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
@@ -16,7 +16,7 @@ import {
   issueMailCertificate,
   type MailCertificateRequest,
 } from '#node/formats/crypto/x509/issue-certificate.ts';
-import { breachesOfMailProfile } from '#node/formats/crypto/x509/mail-profile.ts';
+import { mailProfileViolations } from '#node/formats/crypto/x509/mail-profile.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import {
@@ -296,7 +296,7 @@ describe('the check against the profile', () => {
       notAfter: NOW + 900 * 86_400_000,
       more: [extension('1.3.6.1.4.1.99999.1', sequence(), true)],
     });
-    const breaches = breachesOfMailProfile(flawed.certificate, ca.certificate, NOW);
+    const breaches = mailProfileViolations(flawed.certificate, ca.certificate, NOW);
     for (const expected of [
       'valid for more than 825 days',
       'dated back by more than 48 hours',
@@ -316,7 +316,7 @@ describe('the check against the profile', () => {
     }
   });
   it('sees each fault in a root', () => {
-    const breaches = breachesOfRootProfile(root().certificate);
+    const breaches = rootProfileViolations(root().certificate);
     assert.deepEqual(breaches, ['validity of 8 to 25 years', 'subject without CN, O and C']);
   });
 });

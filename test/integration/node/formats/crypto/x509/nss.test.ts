@@ -10,7 +10,7 @@ import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { crlVerdict, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 
@@ -45,13 +45,13 @@ before(() => {
 
 it('certificates of certutil have a path, and the list of crlutil says who is revoked', () => {
   const ca = certificateOf('ca');
-  const list = signedList(readCrl(readFileSync(join(folder, 'crl'))), ca) ?? assert.fail('not by the CA');
+  const list = verifiedCrl(readCrl(readFileSync(join(folder, 'crl'))), ca) ?? assert.fail('not by the CA');
   const [anchors, intermediates] = [new CertificatePool([ca]), new CertificatePool()];
   for (const [name, status] of Object.entries({ alice: 'good', bob: 'revoked' })) {
     const certificate = certificateOf(name);
     assert.deepEqual(addressesOf(certificate), [`${name}@partner.example`]);
     assert.equal(findPath(certificate, { usage: 'sign', atMs: Date.now(), anchors, intermediates }).ok, true);
-    assert.equal(listVerdict([list], certificate, Date.now()).kind, status);
+    assert.equal(crlVerdict([list], certificate, Date.now()).kind, status);
   }
 });
 

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { listVerdict, signedList } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { crlVerdict, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { checkedPrivateKey } from '#node/pki/keys/process/pkcs8-keys.ts';
 import { decapsulateWith } from '#node/pki/keys/process/private-operations.ts';
 import { read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
@@ -25,10 +25,10 @@ describe('Bouncy Castle', () => {
   });
 
   it('signs with ML-DSA a list that counts here', () => {
-    const list = signedList(readCrl(file('list.crl')), authority) ?? assert.fail('not by the authority');
+    const list = verifiedCrl(readCrl(file('list.crl')), authority) ?? assert.fail('not by the authority');
     const atMs = Date.UTC(2027, 0, 1);
-    assert.equal(listVerdict([list], readCertificate(file('revoked.der')), atMs).kind, 'revoked');
-    assert.equal(listVerdict([list], readCertificate(file('recipient.der')), atMs).kind, 'good');
+    assert.equal(crlVerdict([list], readCertificate(file('revoked.der')), atMs).kind, 'revoked');
+    assert.equal(crlVerdict([list], readCertificate(file('recipient.der')), atMs).kind, 'good');
   });
 
   it('encrypts with ML-KEM what is opened here', async () => {

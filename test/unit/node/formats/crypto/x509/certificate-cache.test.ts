@@ -1,7 +1,7 @@
 /** What was read for a mail to a thousand recipients is still there for the next one. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { rememberedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { root } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 describe('the certificates of a thousand recipients', () => {
@@ -12,7 +12,7 @@ describe('the certificates of a thousand recipients', () => {
       another.writeUInt16BE(n, der.length - 2); // In the signature, which reading does not check.
       return another;
     });
-    const first = all.map(rememberedCertificate);
-    assert.ok(all.every((one, n) => rememberedCertificate(one) === first[n]));
+    const first = all.map(cachedCertificate);
+    assert.ok(all.every((one, n) => cachedCertificate(one) === first[n]));
   });
 });

@@ -3,19 +3,17 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
-import { REQUEST_LASTS_MS } from '#domain/admin/approvals/approval.ts';
-import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
-import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { REQUEST_LIFETIME_MS } from '#domain/admin/approvals/approval.ts';
+import { after, before, describe, it } from 'node:test';
+import { approvalsService, type ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { certificatesService, type CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { realParts, type RealParts } from '../../../../../../support/node/admin/server/real-parts.ts';
+import { tmpdir } from 'node:os';
+import { type ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
 
 const PASSWORD = 'export password';
 const OFFICER = ['export-private-key', 'take-root-key', 'reissue-certificates'] as const;
@@ -130,7 +128,7 @@ describe('with consent demanded', () => {
   it('a request ends by itself', async () => {
     await assert.rejects(exportBy('anna'), NEEDED);
     const waiting = (await listFor('otto')).filter((row) => row.state === 'waiting');
-    stage.advance(REQUEST_LASTS_MS);
+    stage.advance(REQUEST_LIFETIME_MS);
     await assert.rejects(decide('otto', waiting[0]?.id ?? '', 'approve'), /No open request/);
     assert.equal((await listFor('otto')).filter((row) => row.state === 'waiting').length, 0);
   });

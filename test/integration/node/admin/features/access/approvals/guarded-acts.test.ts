@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { CHOSEN_ACTS } from '#domain/admin/approvals/approval-policy.ts';
+import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
@@ -49,8 +49,8 @@ async function names(): Promise<(string | undefined)[]> {
   return [published?.book.rules[0]?.name, saved?.book.rules[0]?.name];
 }
 async function approveNewest(): Promise<void> {
-  const [row] = await approvals.list({ actor: 'operator/pia', acts: CHOSEN_ACTS, seesAll: false });
-  await approvals.decide({ id: row!.id, decision: 'approve', acts: CHOSEN_ACTS }, stage.by('pia'));
+  const [row] = await approvals.list({ actor: 'operator/pia', acts: APPROVABLE_ACTIONS, seesAll: false });
+  await approvals.decide({ id: row!.id, decision: 'approve', acts: APPROVABLE_ACTIONS }, stage.by('pia'));
 }
 
 describe('rules', () => {

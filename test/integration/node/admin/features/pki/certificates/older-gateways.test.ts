@@ -4,7 +4,7 @@ import { after, before, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { equipOpenPgp } from '#node/pki/ca/openpgp-keys.ts';
+import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   meta,
@@ -32,9 +32,9 @@ it('a key is renewed, and can be revoked', async () => {
   };
   const ports = { keys, ledger: old };
   const atMs = Date.now();
-  const made = await equipOpenPgp(ports, ALICE, meta({ atMs }));
+  const made = await provisionOpenPgpKey(ports, ALICE, meta({ atMs }));
   assert.ok(made.kind === 'done');
-  assert.deepEqual(await equipOpenPgp(ports, ALICE, meta({ atMs: atMs + 720 * DAY_MS })), made);
+  assert.deepEqual(await provisionOpenPgpKey(ports, ALICE, meta({ atMs: atMs + 720 * DAY_MS })), made);
 
   const models = new ReadModels();
   for (const event of await gateway.events()) models.apply(event);

@@ -26,7 +26,7 @@ import { readings } from '#node/admin/features/users/directory-sync/readings.ts'
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
-import { askSource } from '#node/pki/key-search/sources.ts';
+import { querySource } from '#node/pki/key-search/sources.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { changeDirectory } from '#node/platform/fetch/change-directory.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
@@ -238,7 +238,7 @@ describe('certificates of our people in Active Directory', () => {
     const user = { dn: AD_ADMIN.dn, password: 'token' };
     const source = keySourceSchema.parse({ name: 'ad', kind: 'ldap', server, authority, user });
     const fetch = { searchDirectory: search } as FetchPort;
-    const answer = await askSource(source, keys, { fetch, address: ALICE, timeoutMs: 10_000 });
+    const answer = await querySource(source, keys, { fetch, address: ALICE, timeoutMs: 10_000 });
     assert.equal(answer.kind, 'answered');
     const certificates = answer.kind === 'answered' ? answer.found.certificates : [];
     const ours = certificates.filter((file) => !OTHER.equals(file));
