@@ -46,9 +46,9 @@ describe('a lost voter', () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
     shown = await clusterPageOf(second);
     const { page } = shown;
-    await page.getByRole('button', { name: 'Go on' }).click();
+    await page.getByRole('button', { name: 'Continue' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByRole('button', { name: 'Make the token' }).click();
+    await dialog.getByRole('button', { name: 'Create join token' }).click();
     const line = await dialog.getByText('sealgate cluster join').textContent();
     const [, address = '', token = ''] = /join (\S+) (\S+)/.exec(line ?? '') ?? [];
     await cluster.joinWith([address, token]);

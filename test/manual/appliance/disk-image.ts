@@ -152,7 +152,7 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
     await page.locator('input[autocomplete=current-password]').fill(first.password!);
     for (const field of await page.locator('input[autocomplete=new-password]').all()) await field.fill(own);
     await page.keyboard.press('Enter');
-    await page.getByRole('link', { name: 'Begin the set-up' }).click();
+    await page.getByRole('link', { name: 'Start setup' }).click();
     await page.getByRole('textbox', { name: 'Host name', exact: true }).waitFor();
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, 'wizard.png') });
     await page.context().close();

@@ -25,7 +25,7 @@ describe('the page of approvals', () => {
     await page.goto(`${web.url}/approvals`);
     await page.getByText('Anna has a new laptop').waitFor();
     await page.getByRole('button', { name: 'Approve' }).click();
-    await page.getByLabel('Why?').fill('he showed me the laptop');
+    await page.getByLabel('Reason').fill('he showed me the laptop');
     await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
     await page.getByText('he showed me the laptop').waitFor();
     assert.equal(web.state.commands.at(-1)?.name, 'approve request');
@@ -34,43 +34,43 @@ describe('the page of approvals', () => {
   it('demands two persons, and then an export is asked for without a password', async () => {
     await page.getByLabel('Export a private key').check();
     await page.getByRole('button', { name: 'Save' }).click();
-    await page.getByLabel('Why?').fill('rule of the house');
+    await page.getByLabel('Reason').fill('rule of the house');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     assert.deepEqual(web.state.approvals.demandedFor, ['export-private-key']);
     await page.goto(`${web.url}/certificates/smime/${'2b'.repeat(32)}`);
     await page.getByRole('button', { name: 'Export' }).click();
-    await page.getByRole('menuitem', { name: /with the private key/ }).click();
-    await page.getByText('Two persons have to agree').waitFor();
+    await page.getByRole('menuitem', { name: /with private key/ }).click();
+    await page.getByText('Four-eyes approval').waitFor();
     await stage.accessible('ask for an export');
     await stage.shot('ask for an export');
-    await page.getByLabel('Why?').fill('new laptop');
-    await page.getByRole('button', { name: 'Ask for approval' }).click();
-    await page.getByText('Another operator has to approve it now').waitFor();
+    await page.getByLabel('Reason').fill('new laptop');
+    await page.getByRole('button', { name: 'Request approval' }).click();
+    await page.getByText('Request submitted. Another operator must approve it').waitFor();
     await page.waitForURL(/approvals$/);
   });
 
   it('has a page beside it for what ends soon', async () => {
     await page.goto(`${web.url}/certificates`);
-    await page.getByRole('link', { name: 'Ending' }).click();
-    await page.getByText('Put a new file in its place').waitFor();
+    await page.getByRole('link', { name: 'Expiring' }).click();
+    await page.getByText('replace the file on disk').waitFor();
   });
 
   it('makes a custom role, offers it for operators, and removes it', async () => {
     await page.goto(`${web.url}/operators/roles`);
-    await page.getByRole('button', { name: 'Add a role' }).click();
-    await page.getByLabel('Name of the role').fill('Night Shift');
-    await page.getByLabel('Queue and held mail').selectOption('see and change');
+    await page.getByRole('button', { name: 'Add role' }).click();
+    await page.getByLabel('Role name').fill('Night Shift');
+    await page.getByLabel('Queue and quarantine').selectOption('view and edit');
     await stage.confirm('Save');
-    await page.getByText('Queue and held mail: see and change').waitFor();
+    await page.getByText('Queue and quarantine: view and edit').waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('roles');
     await stage.shot('roles on a phone');
     await page.setViewportSize(DESK);
-    await page.getByRole('button', { name: 'Remove the role' }).first().click();
-    await stage.confirm('Remove the role');
+    await page.getByRole('button', { name: 'Remove role' }).first().click();
+    await stage.confirm('Remove role');
     await page.goto(`${web.url}/operators`);
-    await page.getByRole('button', { name: 'Add an operator' }).click();
+    await page.getByRole('button', { name: 'Add operator' }).click();
     await page.getByLabel('night-shift').check();
     assert.equal(await page.getByLabel('help-desk').count(), 0);
   });
@@ -80,7 +80,7 @@ describe('the page of approvals', () => {
     for (let n = 3; n <= 11; n++)
       web.state.operators.set(`desk-${n}`, { ...admin, id: `desk-${n}`, name: '' });
     await page.reload();
-    await page.getByLabel('Order').selectOption('-0');
+    await page.getByLabel('Sort by').selectOption('-0');
     await page.getByLabel('Search').fill('desk-1');
     await page.getByText('desk-9').waitFor({ state: 'detached' });
     assert.deepEqual(await page.getByText(/^desk-/).allTextContents(), ['desk-11', 'desk-10']);
@@ -88,7 +88,7 @@ describe('the page of approvals', () => {
     await stage.shot('a long list');
     const [file] = await Promise.all([
       page.waitForEvent('download'),
-      page.getByRole('button', { name: 'CSV file' }).click(),
+      page.getByRole('button', { name: 'Export CSV' }).click(),
     ]);
     assert.deepEqual((await text(await file.createReadStream())).match(/^"desk[^"]*"/gm), [
       '"desk-11"',

@@ -22,10 +22,10 @@ describe('the page of our own authorities', () => {
 
   it('shows what issues, and makes the next one with a reason', async () => {
     await page.goto(`${web.url}/certificates`);
-    await page.getByRole('link', { name: 'Own CA' }).click();
-    await page.getByText('issues for people').waitFor();
+    await page.getByRole('link', { name: 'Built-in CA' }).click();
+    await page.getByText('issues user certificates').waitFor();
     await page.getByRole('button', { name: 'New issuing CA' }).click();
-    await page.getByLabel('Why?').fill('the old one ends');
+    await page.getByLabel('Reason').fill('the old one ends');
     await stage.accessible('new issuing authority');
     await page.getByRole('dialog').getByRole('button', { name: 'New issuing CA' }).click();
     await page.getByText('Example Mail CA Issuing 2').waitFor();
@@ -34,17 +34,17 @@ describe('the page of our own authorities', () => {
   });
 
   it('shows the keys of a mail domain, gives their public part, and replaces or retires them', async () => {
-    await page.getByText('Keys of your domains and the company').waitFor();
+    await page.getByText('Domain and company keys').waitFor();
     const download = page.waitForEvent('download');
-    await page.getByRole('button', { name: 'Save public part: S/MIME, example.org' }).click();
+    await page.getByRole('button', { name: 'Download public key: S/MIME, example.org' }).click();
     await download;
     for (const [button, action, command] of [
-      ['Make new S/MIME keys', 'Make keys', 'renew smime of example.org'],
-      ['Make OpenPGP keys', 'Make keys', 'renew openpgp of example.org'],
+      ['Generate new S/MIME keys', 'Generate keys', 'renew smime of example.org'],
+      ['Generate OpenPGP keys', 'Generate keys', 'renew openpgp of example.org'],
       ['Retire', 'Retire', 'retire example.org'],
     ] as const) {
       await page.getByRole('button', { name: button, exact: true }).first().click();
-      await page.getByLabel('Why?').fill('a new partner');
+      await page.getByLabel('Reason').fill('a new partner');
       await stage.accessible(command);
       await page.getByRole('dialog').getByRole('button', { name: action, exact: true }).click();
       await page.getByRole('dialog').waitFor({ state: 'hidden' });
@@ -53,47 +53,47 @@ describe('the page of our own authorities', () => {
   });
 
   it("puts the root's key into a file, and removes it when the file is good", async () => {
-    await page.getByRole('button', { name: 'Save to a file' }).click();
-    await page.getByLabel('Password for the file').fill('for the safe');
-    await page.getByLabel('Why?').fill('it belongs into a safe');
+    await page.getByRole('button', { name: 'Export to file' }).click();
+    await page.getByLabel('File password').fill('for the safe');
+    await page.getByLabel('Reason').fill('it belongs into a safe');
     const download = page.waitForEvent('download');
-    await page.getByRole('dialog').getByRole('button', { name: 'Save to a file' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Export to file' }).click();
     assert.equal((await download).suggestedFilename(), 'root-key.p12');
-    await page.getByRole('button', { name: 'Remove from the gateways' }).click();
+    await page.getByRole('button', { name: 'Remove from gateways' }).click();
     const file = { name: 'root-key.p12', mimeType: 'application/x-pkcs12', buffer: Buffer.from('key') };
     await page.locator('input[type=file]').setInputFiles(file);
-    await page.getByLabel('Password of the file').fill('for the safe');
-    await page.getByLabel('Why?').fill('it is in the safe');
+    await page.getByLabel('File password').fill('for the safe');
+    await page.getByLabel('Reason').fill('it is in the safe');
     await stage.accessible('remove the key');
     await stage.shot('remove the key');
-    await page.getByRole('dialog').getByRole('button', { name: 'Remove from the gateways' }).click();
-    await page.getByRole('button', { name: 'Bring back for an hour' }).waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Remove from gateways' }).click();
+    await page.getByRole('button', { name: 'Load for one hour' }).waitFor();
   });
 
   it("asks the company's root for an authority, and installs the answer", async () => {
-    await page.getByRole('button', { name: 'Make a request' }).click();
-    await page.getByLabel('Why?').fill('the company has a root');
+    await page.getByRole('button', { name: 'Request CA certificate' }).click();
+    await page.getByLabel('Reason').fill('the company has a root');
     const download = page.waitForEvent('download');
-    await page.getByRole('dialog').getByRole('button', { name: 'Make a request' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Request CA certificate' }).click();
     assert.equal((await download).suggestedFilename(), 'issuing-ca.csr');
-    await page.getByRole('button', { name: 'Install the certificate' }).click();
+    await page.getByRole('button', { name: 'Install CA certificate' }).click();
     const file = { name: 'ca.p7b', mimeType: 'application/pkcs7-mime', buffer: Buffer.from('x') };
     await page.locator('input[type=file]').setInputFiles(file);
-    await page.getByLabel('Why?').fill('signed today');
-    await page.getByRole('dialog').getByRole('button', { name: 'Install the certificate' }).click();
-    await page.getByRole('button', { name: 'Make a request' }).waitFor();
+    await page.getByLabel('Reason').fill('signed today');
+    await page.getByRole('dialog').getByRole('button', { name: 'Install CA certificate' }).click();
+    await page.getByRole('button', { name: 'Request CA certificate' }).waitFor();
     await stage.shot('own authorities with cards');
   });
 
   it('sets how certificates look', async () => {
-    await page.getByRole('button', { name: 'Add a profile' }).click();
-    await page.getByLabel('Valid for how many days').fill('365');
-    await page.getByRole('combobox', { name: 'Keys against quantum computers' }).click();
+    await page.getByRole('button', { name: 'Add profile' }).click();
+    await page.getByLabel('Validity (days)').fill('365');
+    await page.getByRole('combobox', { name: 'Post-quantum keys' }).click();
     await page.getByRole('option', { name: 'ML-KEM-768 + ML-DSA-65' }).click();
-    await page.getByLabel('Organisation in the name').fill('Example Ltd');
+    await page.getByLabel('Organisation name').fill('Example Ltd');
     await page.getByLabel('Registration number').fill('NTRNL-12345678');
     await page.getByLabel('Country').fill('nl');
-    await page.getByLabel('Why?').fill('partners ask for it');
+    await page.getByLabel('Reason').fill('partners ask for it');
     await stage.accessible('profile');
     await stage.shot('profile');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
@@ -101,49 +101,46 @@ describe('the page of our own authorities', () => {
   });
 
   it('connects another authority, and asks it for a certificate', async () => {
-    await page.getByRole('button', { name: 'Connect a CA' }).click();
+    await page.getByRole('button', { name: 'Connect CA' }).click();
     // Not the reason below: on a phone the fields above it would be out of sight.
     await page.getByRole('dialog').locator('input[type=url]:focus').waitFor();
-    await page.getByLabel('Address of the EST server').fill('https://ca.example/.well-known/est/mail');
-    await page.getByLabel('User name').fill('gateway');
+    await page.getByLabel('EST server URL').fill('https://ca.example/.well-known/est/mail');
+    await page.getByLabel('Username').fill('gateway');
     await page.getByRole('textbox', { name: 'Password' }).fill('correct horse');
-    await page.getByLabel('Why?').fill('contract 12');
+    await page.getByLabel('Reason').fill('contract 12');
     await stage.accessible('connect a CA');
     await stage.shot('connect a CA');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-    await page.getByText('Certificates: 12 · waiting: 1').waitFor();
-    await page.getByRole('button', { name: 'Request a certificate', exact: true }).click();
-    await page.getByLabel('Address of the person').fill('alice@example.org');
-    await page.getByLabel('Why?').fill('does it work?');
-    await page
-      .getByRole('dialog')
-      .getByRole('button', { name: 'Request a certificate', exact: true })
-      .click();
-    await page.getByText('The CA wants more time.').waitFor();
+    await page.getByText('Certificates: 12 · pending: 1').waitFor();
+    await page.getByRole('button', { name: 'Request certificate', exact: true }).click();
+    await page.getByLabel('User’s address').fill('alice@example.org');
+    await page.getByLabel('Reason').fill('does it work?');
+    await page.getByRole('dialog').getByRole('button', { name: 'Request certificate', exact: true }).click();
+    await page.getByText('The request is pending at the CA.').waitFor();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await stage.accessible('a connected CA');
     await stage.shot('a connected CA');
-    await page.getByRole('button', { name: 'Connect a CA' }).click();
+    await page.getByRole('button', { name: 'Connect CA' }).click();
     await page.getByRole('combobox', { name: 'Protocol' }).click();
     await page.getByRole('option', { name: 'ACME' }).click();
-    await page.getByLabel('Address of the directory').fill('https://acme.example/directory');
-    await page.getByLabel('Mail address that the CA may write to').fill('postmaster@example.org');
-    await page.getByLabel('Why?').fill('contract 13');
+    await page.getByLabel('Directory URL').fill('https://acme.example/directory');
+    await page.getByLabel('Contact email address').fill('postmaster@example.org');
+    await page.getByLabel('Reason').fill('contract 13');
     await stage.accessible('connect a CA by ACME');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByText('https://acme.example/directory').waitFor();
   });
 
   it('issues certificates of everybody anew, with progress and a pause', async () => {
-    await page.getByRole('button', { name: 'Issue anew' }).click();
-    await page.getByText('412 people').waitFor();
-    await page.getByLabel('Why?').fill('an incident');
+    await page.getByRole('button', { name: 'Reissue' }).click();
+    await page.getByText('412 users').waitFor();
+    await page.getByLabel('Reason').fill('an incident');
     await stage.accessible('issue anew');
     await stage.shot('issue anew');
-    await page.getByRole('dialog').getByRole('button', { name: 'Issue anew' }).click();
-    await page.getByText('150 of 412 people').waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Reissue' }).click();
+    await page.getByText('150 of 412 users').waitFor();
     await page.getByRole('button', { name: 'Pause' }).click();
-    await page.getByLabel('Why?').fill('too much load');
+    await page.getByLabel('Reason').fill('too much load');
     await page.getByRole('dialog').getByRole('button', { name: 'Pause' }).click();
     await page.getByText('Paused: 150 of 412').waitFor();
     await stage.accessible('issued anew');
@@ -152,7 +149,7 @@ describe('the page of our own authorities', () => {
   });
 
   it('looks for keys in the security module', async () => {
-    await page.getByRole('button', { name: 'Look for keys in this module' }).click();
+    await page.getByRole('button', { name: 'Scan this HSM for keys' }).click();
     await page.getByText('Newly found: 0').waitFor();
     await stage.shot('keys in the module');
   });

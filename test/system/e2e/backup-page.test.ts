@@ -28,24 +28,24 @@ describe('the page of backups', () => {
   }
 
   it('is reached from the overview, and makes a key that age takes', async () => {
-    await page.getByText('No backups are made').waitFor();
+    await page.getByText('Backups are not configured').waitFor();
     await page.getByRole('link', { name: 'Plan and history' }).click();
     await page.getByRole('button', { name: 'Set up backups' }).click();
-    const { content } = await savedBy('Make a key in this browser');
+    const { content } = await savedBy('Generate key in browser');
     const publicKey = execFileSync('age-keygen', ['-y'], { input: content, encoding: 'utf8' }).trim();
     await page.getByText('Your browser has saved the private key').waitFor();
     assert.equal(await page.getByLabel('Public keys').inputValue(), publicKey);
-    await page.getByLabel('An S3 store').check();
-    await page.getByLabel('Address with bucket').fill('https://s3.example/bucket');
+    await page.getByLabel('S3 storage').check();
+    await page.getByLabel('URL, including bucket').fill('https://s3.example/bucket');
     await page.getByLabel('Access key ID').fill('AKIAEXAMPLE');
     await page.getByLabel('Secret key').first().fill('secret');
-    await page.getByLabel('Why?').fill('first plan');
+    await page.getByLabel('Reason').fill('first plan');
     await stage.accessible('backup plan');
     await stage.shot('backup plan');
     const save = page.getByRole('button', { name: 'Save', exact: true });
     await page.getByLabel('Public keys').fill(content);
     await save.click();
-    await page.getByText('This is a private key. It was not sent.').waitFor();
+    await page.getByText('This is a private key, so it was not sent.').waitFor();
     await page.getByLabel('Public keys').fill(publicKey);
     await save.click();
     await page.getByText('sealgate restore https://s3.example/bucket').waitFor();
@@ -54,16 +54,16 @@ describe('the page of backups', () => {
 
   it('makes a backup with a reason, and shows its test here and on the overview', async () => {
     await page.getByRole('button', { name: 'Back up now' }).click();
-    await page.getByLabel('Why?').fill('before the move');
-    await page.getByRole('button', { name: 'Begin' }).click();
+    await page.getByLabel('Reason').fill('before the move');
+    await page.getByRole('button', { name: 'Start' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await page.getByRole('button', { name: 'Look', exact: true }).click();
+    await page.getByRole('button', { name: 'List backups', exact: true }).click();
     await page.getByText('.tar.gz.age').waitFor();
-    assert.equal((await savedBy('Save the bundle')).name, 'sealgate-support.zip');
+    assert.equal((await savedBy('Download bundle')).name, 'sealgate-support.zip');
     await stage.check('backup');
     await stage.readableInDark('backup');
     await page.goto(stage.web.url);
-    await page.getByText('A restored private key has signed.').waitFor();
+    await page.getByText('A test signature with a restored private key succeeded.').waitFor();
     await stage.shot('backup overview');
     const names = stage.web.state.commands.map(({ name }) => name).filter((name) => name.includes('backup'));
     assert.deepEqual(names, ['set backup plan', 'start backup']);

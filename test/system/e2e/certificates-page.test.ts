@@ -27,13 +27,13 @@ describe('the page of keys and certificates', () => {
     await page.getByRole('button', { name: 'Import' }).click();
     const file = { name: 'petra.p12', mimeType: 'application/x-pkcs12', buffer: Buffer.from('x') };
     await page.locator('input[type=file]').setInputFiles(file);
-    await page.getByLabel('Password of petra.p12').fill('geheim');
+    await page.getByLabel('Password for petra.p12').fill('geheim');
     await page.keyboard.press('Enter');
     await page.getByText('1a1a 1a1a').waitFor();
     await accessible('import to compare');
     await shot('import to compare');
-    await page.getByLabel('How did you check them?').fill('by telephone');
-    await page.getByRole('button', { name: 'Import these' }).click();
+    await page.getByLabel('How did you verify them?').fill('by telephone');
+    await page.getByRole('button', { name: 'Confirm import' }).click();
     await page.getByText('it names no mail address').waitFor();
     await accessible('import');
     await shot('import');
@@ -58,22 +58,22 @@ describe('the page of keys and certificates', () => {
   it('decides about trust with a reason, and saves an export', async () => {
     await page.goto(`${web.url}/certificates/openpgp/${'4d'.repeat(20)}`);
     await page.getByRole('button', { name: 'Trust', exact: true }).click();
-    await page.getByLabel('Why?').fill('fingerprint compared');
+    await page.getByLabel('Reason').fill('fingerprint compared');
     await page.getByRole('dialog').getByRole('button', { name: 'Trust' }).click();
     await page.getByText('in use').waitFor();
     await page.getByRole('button', { name: 'Export' }).click();
-    await page.getByRole('menuitem', { name: 'OpenPGP, as text' }).waitFor();
+    await page.getByRole('menuitem', { name: 'OpenPGP, ASCII-armoured' }).waitFor();
     await accessible('export menu');
     const download = page.waitForEvent('download');
-    await page.getByRole('menuitem', { name: 'OpenPGP, as text' }).click();
+    await page.getByRole('menuitem', { name: 'OpenPGP, ASCII-armoured' }).click();
     assert.equal((await download).suggestedFilename(), 'c.openpgp-armored');
   });
 
   it('uses a key for a whole domain that it does not name', async () => {
     await page.goto(`${web.url}/certificates/openpgp/${'4d'.repeat(20)}`);
-    await page.getByRole('button', { name: 'Use it for another address or domain' }).click();
-    await page.getByLabel('Address, or domain for all of its addresses').fill('partner.example');
-    await page.getByLabel('Why?').fill('their gateway opens for all');
+    await page.getByRole('button', { name: 'Assign to address or domain' }).click();
+    await page.getByLabel('Address, or a domain for all its addresses').fill('partner.example');
+    await page.getByLabel('Reason').fill('their gateway opens for all');
     await accessible('assign');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
@@ -86,12 +86,12 @@ describe('the page of keys and certificates', () => {
     await page.getByRole('button', { name: 'Choose algorithms' }).click();
     await page.getByRole('combobox', { name: 'Profile' }).click();
     await page.getByRole('option', { name: 'Post-quantum' }).click();
-    await page.getByRole('combobox', { name: 'Form of signatures' }).click();
-    await page.getByRole('option', { name: 'in one piece (opaque)' }).click();
-    await page.getByLabel('Why?').fill('their new gateway');
+    await page.getByRole('combobox', { name: 'Signature format' }).click();
+    await page.getByRole('option', { name: 'opaque-signed' }).click();
+    await page.getByLabel('Reason').fill('their new gateway');
     await accessible('algorithms');
     await shot('algorithms');
-    await page.getByRole('dialog').getByRole('button', { name: 'Use this' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     assert.equal(web.state.commands.at(-1)?.name, 'profile post-quantum');
   });
@@ -106,9 +106,9 @@ describe('the page of keys and certificates', () => {
     await page.setViewportSize(DESK);
     await page
       .getByRole('region', { name: 'lea@liberty.example' })
-      .getByRole('button', { name: 'Use the new one' })
+      .getByRole('button', { name: 'Use new key' })
       .click();
-    await page.getByLabel('Why?').fill('she read it out to me');
+    await page.getByLabel('Reason').fill('she read it out to me');
     await page.getByRole('dialog').getByRole('button', { name: 'Trust' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     assert.equal(web.state.commands.at(-1)?.name, 'trust trusted');
@@ -117,15 +117,15 @@ describe('the page of keys and certificates', () => {
   it('finds the keys of somebody who left, and saves those that are hers alone', async () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Recover keys' }).click();
-    await page.getByLabel('Whose mail').fill('anna@example.org');
+    await page.getByLabel('User’s address').fill('anna@example.org');
     await page.keyboard.press('Enter');
-    await page.getByText('Opens the mail of everybody in the domain').waitFor();
+    await page.getByText('Decrypts mail for everyone in the domain').waitFor();
     await stage.check('recovery');
-    await page.getByRole('button', { name: 'Save 4 keys …' }).click();
-    await page.getByLabel('Password for the file').fill('a long password');
-    await page.getByLabel('Why?').fill('she has left');
+    await page.getByRole('button', { name: 'Export 4 keys …' }).click();
+    await page.getByLabel('File password').fill('a long password');
+    await page.getByLabel('Reason').fill('she has left');
     const download = page.waitForEvent('download');
-    await page.getByRole('button', { name: 'Save the file' }).click();
+    await page.getByRole('button', { name: 'Download' }).click();
     assert.equal((await download).suggestedFilename(), 'keys.zip');
   });
 

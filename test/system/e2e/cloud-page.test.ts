@@ -23,9 +23,9 @@ describe('the page of mail servers in the cloud', () => {
     await page.getByRole('link', { name: 'Mail flow' }).click();
     await page.getByRole('link', { name: 'Cloud mail servers' }).click();
     await page.getByText('Exchange Online (Microsoft 365) · example.org').waitFor();
-    await page.getByRole('button', { name: 'Connect a mail server' }).click();
+    await page.getByRole('button', { name: 'Connect mail server' }).click();
     await page.getByLabel('Short name').fill('branch');
-    await page.getByLabel(/^Mail domains whose/).fill('branch.example');
+    await page.getByLabel(/^Mail domains hosted/).fill('branch.example');
     await page.getByLabel('MX host at Microsoft').fill('example-org.mail.protection.outlook.com');
     await page.getByLabel('Tenant ID').fill('a32d39e2-3702-4ff5-9628-31358774c091');
     await stage.accessible('a new cloud server');
@@ -38,7 +38,7 @@ describe('the page of mail servers in the cloud', () => {
 
   it('leads to a script only with a certificate', async () => {
     await page.goto(`${stage.web.url}/mail-flow/cloud/office`);
-    const script = page.getByRole('button', { name: 'Download the script', exact: true });
+    const script = page.getByRole('button', { name: 'Download script', exact: true });
     await script.waitFor();
     assert.equal(await script.isDisabled(), true);
     await page
@@ -48,49 +48,49 @@ describe('the page of mail servers in the cloud', () => {
     const [download] = await Promise.all([page.waitForEvent('download'), script.click()]);
     assert.equal(download.suggestedFilename(), 'sealgate-office-connect.ps1');
     assert.match((await savedOctets(download)).toString(), /New-OutboundConnector/);
-    await page.getByText('It says that the connector is disabled').click();
+    await page.getByText('If the connector is reported as disabled').click();
     await page.getByText('Please enable an inbound connector').waitFor();
     await stage.accessible('a cloud server');
     await stage.shot('a cloud server');
   });
 
   it('says what became of a test mail, and what to do when it was refused', async () => {
-    await page.getByLabel('Who wrote it?').fill('anna@example.org');
-    await page.getByRole('button', { name: 'Look for it' }).first().click();
-    await page.getByText('No such mail yet').waitFor();
+    await page.getByLabel('Sender address').fill('anna@example.org');
+    await page.getByRole('button', { name: 'Find message' }).first().click();
+    await page.getByText('Message not found yet').waitFor();
     // It goes on looking by itself.
-    await page.getByText('Exchange Online does not know the gateway').waitFor();
+    await page.getByText('Exchange Online does not recognise the gateway').waitFor();
     await page.getByText('550 5.7.64 TenantAttribution').waitFor();
     await stage.shot('a refused test mail');
-    await page.getByLabel('To a mailbox in the cloud').fill('anna@example.org');
-    const back = page.getByRole('button', { name: 'Switch on the way back' });
+    await page.getByLabel('To a cloud mailbox').fill('anna@example.org');
+    const back = page.getByRole('button', { name: 'Enable return route' });
     assert.equal(await back.isDisabled(), true);
-    await page.getByRole('button', { name: 'Send a report' }).click();
-    await page.getByText('The cloud took it').waitFor();
+    await page.getByRole('button', { name: 'Send test bounce' }).click();
+    await page.getByText('Accepted by the cloud').waitFor();
     await back.click();
-    await page.getByLabel('Why?').fill('all tests have passed');
-    await page.getByRole('dialog').getByRole('button', { name: 'Switch on the way back' }).click();
+    await page.getByLabel('Reason').fill('all tests have passed');
+    await page.getByRole('dialog').getByRole('button', { name: 'Enable return route' }).click();
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
-    await page.getByRole('button', { name: 'Switch off the way back' }).waitFor();
+    await page.getByRole('button', { name: 'Disable return route' }).waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a cloud server in use');
     await page.setViewportSize(DESK);
   });
 
   it('changes a secret word, and drops the old one later', async () => {
-    await page.getByRole('button', { name: 'Show the words' }).click();
+    await page.getByRole('button', { name: 'Show secrets' }).click();
     await page.getByText('k3j4h5g6f7').waitFor();
     await stage.shot('secret words');
-    await page.getByRole('button', { name: 'Change the word' }).first().click();
-    await page.getByLabel('Why?').fill('somebody has left');
-    await page.getByRole('dialog').getByRole('button', { name: 'Change the word' }).click();
-    await page.getByRole('button', { name: 'Drop the old word' }).waitFor();
+    await page.getByRole('button', { name: 'Rotate secret' }).first().click();
+    await page.getByLabel('Reason').fill('somebody has left');
+    await page.getByRole('dialog').getByRole('button', { name: 'Rotate secret' }).click();
+    await page.getByRole('button', { name: 'Remove old secret' }).waitFor();
     assert.equal(await page.getByText('k3j4h5g6f7').count(), 0);
   });
 
   it('shows the settings of Google with the values to copy', async () => {
     await page.goto(`${stage.web.url}/mail-flow/cloud/school`);
-    await page.getByRole('button', { name: 'Show the settings' }).click();
+    await page.getByRole('button', { name: 'Show settings' }).click();
     await page.getByText('X-Sealgate-From-Inside').waitFor();
     await stage.check('settings of Google', NARROW);
     await stage.readableInDark('settings of Google');

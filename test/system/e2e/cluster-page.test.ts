@@ -28,14 +28,14 @@ const COPIES = {
 
 /** The beginning of each sentence, on the page Cluster and in the alarm of the overview. */
 const WORDS: Readonly<Record<string, string>> = {
-  'gateway-gone': 'No answer from gw-2',
-  'witness-gone': 'No answer from the witness witness-1',
-  'one-copy': 'Mail has no second copy: no answer from gw-2',
-  'no-second-copy': 'No mail is accepted: no answer from gw-2, gw-3',
-  'pair-apart': 'The other gateway cannot be reached',
-  'no-majority': 'from the majority',
-  'cut-off': 'No mail is accepted: this gateway is cut off',
-  superseded: 'went on without this gateway',
+  'gateway-gone': 'No response from gw-2',
+  'witness-gone': 'No response from witness witness-1',
+  'one-copy': 'Mail is not replicated: no response from gw-2',
+  'no-second-copy': 'Not accepting mail: no response from gw-2, gw-3',
+  'pair-apart': 'The other gateway is unreachable',
+  'no-majority': 'cannot reach a majority',
+  'cut-off': 'Not accepting mail: this gateway is isolated',
+  superseded: 'has continued without this gateway',
   'changes-stopped': 'the disk failed a sync',
 };
 
@@ -68,7 +68,7 @@ describe('the page of a cluster', () => {
       ] as const) {
         await page.goto(`${web.url}${path}`);
         await page.getByText(WORDS[condition]!).first().waitFor();
-        if (place === 'cluster') await page.getByText('Ours, with a copy elsewhere').waitFor();
+        if (place === 'cluster') await page.getByText('Local, replicated').waitFor();
         await stage.check(`${place} ${condition}`);
         if (IN_DARK.includes(condition)) await stage.readableInDark(`${place} ${condition}`);
       }
@@ -94,9 +94,9 @@ describe('the page of a cluster', () => {
       ['mail-cluster', `/mails/${spoolId}`],
     ] as const) {
       await page.goto(`${web.url}${path}`);
-      await page.getByText('gw-2 (from a copy)').first().waitFor();
-      await page.getByText('No answer from gw-2').waitFor();
-      await page.getByText('No answer from gw-3').waitFor();
+      await page.getByText('gw-2 (from a replica)').first().waitFor();
+      await page.getByText('No response from gw-2').waitFor();
+      await page.getByText('No response from gw-3').waitFor();
       await stage.check(name, NARROW);
     }
     web.state.askTraces = null;
@@ -105,21 +105,21 @@ describe('the page of a cluster', () => {
   it('makes a cluster, and a token that is shown once', async () => {
     web.state.cluster = single;
     await page.goto(`${web.url}/cluster`);
-    await page.getByText('This gateway is on its own').waitFor();
+    await page.getByText('This gateway is standalone').waitFor();
     await accessible('single');
     await shot('cluster-single');
-    await page.getByRole('button', { name: 'Make a cluster' }).click();
+    await page.getByRole('button', { name: 'Create cluster' }).click();
     await page.getByText('etcd 3.5.33 is started').waitFor();
     await accessible('form a cluster');
     await shot('cluster-form');
-    await page.getByRole('dialog').getByRole('button', { name: 'Make a cluster' }).click();
-    await page.getByRole('button', { name: 'Let another in' }).waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Create cluster' }).click();
+    await page.getByRole('button', { name: 'Add member' }).waitFor();
     await page.setViewportSize(PHONE);
-    await page.getByRole('button', { name: 'Let another in' }).click();
+    await page.getByRole('button', { name: 'Add member' }).click();
     await page.getByRole('radio', { name: 'Follower' }).check();
     await accessible('token, role');
     await shot('cluster-token-role');
-    await page.getByRole('button', { name: 'Make the token' }).click();
+    await page.getByRole('button', { name: 'Create join token' }).click();
     await page.getByText('sealgate cluster join 192.0.2.10:2528 SG1.').waitFor();
     await accessible('token');
     assert.deepEqual(
@@ -131,10 +131,10 @@ describe('the page of a cluster', () => {
     await page.setViewportSize(DESK);
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click();
     await page.getByText('SG1.').waitFor({ state: 'detached' });
-    await page.getByRole('button', { name: 'Let another in' }).click();
-    await page.getByRole('button', { name: 'Make the token' }).waitFor();
+    await page.getByRole('button', { name: 'Add member' }).click();
+    await page.getByRole('button', { name: 'Create join token' }).waitFor();
     await page.keyboard.press('Escape');
-    await page.locator('button:focus', { hasText: 'Let another in' }).waitFor(); // Where it was opened.
+    await page.locator('button:focus', { hasText: 'Add member' }).waitFor(); // Where it was opened.
   });
 
   it('removes a member after its name was typed, and tells how far it is', async () => {
@@ -142,26 +142,26 @@ describe('the page of a cluster', () => {
     await page.setViewportSize(NARROW);
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Remove gw-3' }).click();
-    await page.getByText('gw-3 accepts no more mail').waitFor();
+    await page.getByText('gw-3 stops accepting mail').waitFor();
     const remove = page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true });
-    await page.getByLabel('Why?').fill('an old machine');
+    await page.getByLabel('Reason').fill('an old machine');
     assert.ok(await remove.isDisabled());
     await page.getByLabel('Type gw-3 to confirm').fill('gw-3');
     await accessible('remove a member');
     await fitsWidth('remove a member');
     await shot('cluster-remove-narrow');
     await remove.click();
-    await page.getByText('5 mails are left').waitFor();
+    await page.getByText('5 messages remaining').waitFor();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await accessible('giving away');
     await fitsWidth('giving away');
     await shot('cluster-drain-narrow');
     await page.goto(`${web.url}/`); // Nobody has to wait for it.
     await page.goto(`${web.url}/cluster`);
-    await page.getByText('gw-3 is handing over its mails').waitFor();
-    await page.getByText('Why: an old machine').waitFor();
+    await page.getByText('gw-3 is draining').waitFor();
+    await page.getByText('Reason: an old machine').waitFor();
     web.state.drain = { ...web.state.drain, left: 0, handedOver: 5 };
-    await page.getByText('gw-3 is no member any more').waitFor();
+    await page.getByText('gw-3 is no longer a member').waitFor();
     const { name, by } = web.state.commands.at(-1)!;
     assert.equal(`${name}: ${by.reason}`, 'take out gw-3-0000000a: an old machine');
     await page.setViewportSize(DESK);
@@ -175,13 +175,13 @@ describe('the page of a cluster', () => {
     web.state.drain = { ...web.state.drain, left: 2 };
     web.state.cluster = { ...cluster, departure: { ...departure, givenUp } };
     await page.goto(`${web.url}/cluster`);
-    await page.getByText('gw-3 accepts mail again and stays').waitFor();
+    await page.getByText('gw-3 is accepting mail again and remains').waitFor();
     await page.getByText(givenUp).waitFor();
     await accessible('given up');
     web.state.cluster = { ...cluster, departure: { ...departure, givenUp: '' } };
-    await page.getByText('2 mails are left,').waitFor();
+    await page.getByText('2 messages remaining,').waitFor();
     await page.getByRole('button', { name: 'Keep this gateway' }).click();
-    await page.getByText('gw-3 is handing over its mails').waitFor({ state: 'detached' });
+    await page.getByText('gw-3 is draining').waitFor({ state: 'detached' });
     assert.equal(web.state.commands.at(-1)?.name, 'drain gw-3-0000000a ended');
     web.state.cluster = pairWithWitness;
   });
@@ -189,25 +189,25 @@ describe('the page of a cluster', () => {
   it('empties a gateway that stays a member', async () => {
     web.state.cluster = pairWithWitness;
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Empty gw-2' }).click();
-    await page.getByLabel('Why?').fill('new disk');
-    await page.getByRole('dialog').getByRole('button', { name: 'Empty' }).click();
-    await page.getByRole('button', { name: 'Empty gw-2' }).waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Drain gw-2' }).click();
+    await page.getByLabel('Reason').fill('new disk');
+    await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click();
+    await page.getByRole('button', { name: 'Drain gw-2' }).waitFor({ state: 'detached' });
     assert.equal(web.state.cluster.departure?.aim, 'empty');
   });
 
   it('goes on without the lost ones, when it is said who is off', async () => {
     web.state.cluster = degraded['no-majority'];
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Go on without the lost ones' }).click();
+    await page.getByRole('button', { name: 'Recover cluster' }).click();
     await page.getByRole('checkbox', { name: 'gw-2' }).check();
-    await page.getByLabel('Why?').fill('fire in Hamburg');
+    await page.getByLabel('Reason').fill('fire in Hamburg');
     await page.getByLabel('Type gw-1 to confirm').fill('gw-1');
     await accessible('recover');
     await shot('cluster-recover');
     await stage.readableInDark('cluster-recover');
-    await page.getByRole('dialog').getByRole('button', { name: 'Go on without the lost ones' }).click();
-    await page.getByText('The new generation is being made').first().waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Recover cluster' }).click();
+    await page.getByText('Creating the new generation').first().waitFor();
     const { name, by } = web.state.commands.at(-1)!;
     assert.equal(`${name}: ${by.reason}`, 'recover gw-2-0000000a: fire in Hamburg');
     web.state.cluster = pairWithWitness;
@@ -218,16 +218,16 @@ describe('the page of a cluster', () => {
     web.state.approvals.demandedFor = ['recover-cluster'];
     await web.addOperator('sven', ['system-operator']);
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Go on without the lost ones' }).click();
-    await page.getByText('name none').waitFor();
-    await page.getByLabel(/^Second operator/).fill('sven');
-    await page.getByLabel('Password of the second operator').fill(PASSWORD);
-    await page.getByLabel('Why?').fill('its disk died');
+    await page.getByRole('button', { name: 'Recover cluster' }).click();
+    await page.getByText('select none').waitFor();
+    await page.getByLabel(/^Second operator(?!’s)/).fill('sven');
+    await page.getByLabel('Second operator’s password').fill(PASSWORD);
+    await page.getByLabel('Reason').fill('its disk died');
     await page.getByLabel('Type gw-1 to confirm').fill('gw-1');
     await accessible('recover, external');
     await shot('cluster-recover-second');
-    await page.getByRole('dialog').getByRole('button', { name: 'Go on without the lost ones' }).click();
-    await page.getByText('The new generation is being made').first().waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Recover cluster' }).click();
+    await page.getByText('Creating the new generation').first().waitFor();
     assert.equal(web.state.commands.at(-1)?.name, 'recover ');
     assert.match(web.state.commands.at(-1)!.by.reason, /agreed by operator\/sven/);
     web.state.cluster = pairWithWitness;
@@ -250,7 +250,7 @@ describe('the page of a cluster', () => {
     await page.goto(`${web.url}/cluster`);
     await page.getByText('sealgate hsm trust MIIBoj').waitFor();
     await page.getByText('sealgate hsm distrust 5d3c').waitFor();
-    const move = page.getByRole('button', { name: 'Move into security modules' });
+    const move = page.getByRole('button', { name: 'Move into HSMs' });
     assert.equal(await move.count(), 0);
     await accessible('cluster key');
     await shot('cluster-key-missing');
@@ -259,9 +259,9 @@ describe('the page of a cluster', () => {
     await page.setViewportSize(DESK);
     web.state.keyHome = { ...web.state.keyHome, missing: [] };
     await move.click();
-    await page.getByLabel('Why?').fill('not on disk');
+    await page.getByLabel('Reason').fill('not on disk');
     await shot('cluster-key-dialog');
-    await page.getByRole('dialog').getByRole('button', { name: 'Move into security modules' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Move into HSMs' }).click();
     await page.getByText('120 of 480').waitFor();
     await shot('cluster-key-moving');
     const { by } = web.state.commands.find(({ name }) => name === 'move the cluster key: token')!;

@@ -14,22 +14,22 @@ describe('a deputy on the page People', () => {
   it('is appointed for some days, with a reason, and ended', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/people`);
-    await page.getByRole('button', { name: 'Appoint a deputy' }).click();
+    await page.getByRole('button', { name: 'Add delegate' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByLabel('Absent person').fill('anna@example.org');
-    await dialog.getByRole('textbox', { name: /^Deputy/ }).fill('ben@example.org');
+    await dialog.getByLabel('Absent user').fill('anna@example.org');
+    await dialog.getByRole('textbox', { name: /^Delegate/ }).fill('ben@example.org');
     await dialog.getByLabel('First day').fill('2030-12-21');
     await dialog.getByLabel('Last day').fill('2031-01-06');
     await dialog.getByLabel('Reason').fill('on leave');
     await stage.accessible('deputy');
     await stage.shot('deputy-dialog');
-    await dialog.getByRole('button', { name: 'Appoint a deputy' }).click();
+    await dialog.getByRole('button', { name: 'Add delegate' }).click();
     await page.getByText('ben@example.org for anna@example.org').waitFor();
     await stage.check('deputies');
-    await page.getByRole('button', { name: 'End the time of the deputy of anna@example.org' }).click();
+    await page.getByRole('button', { name: 'End delegation for anna@example.org' }).click();
     await page.getByRole('dialog').locator('textarea, input').first().fill('back earlier');
     await page.getByRole('dialog').getByRole('button', { name: 'End', exact: true }).click();
-    await page.getByText('Nobody is away with a deputy.').waitFor();
+    await page.getByText('No delegates are assigned.').waitFor();
     assert.deepEqual(stage.complaints, []);
   });
 });

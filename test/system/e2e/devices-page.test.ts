@@ -34,13 +34,13 @@ describe('the page of devices and relays', () => {
     await stage.shot('device-new');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     const line = page.locator('.sg-row', { hasText: 'door-camera' });
-    await line.getByText('Nothing proves it yet').waitFor();
+    await line.getByText('No credentials yet').waitFor();
     await line.getByRole('button', { name: 'New password' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'New password' }).click();
     await page.getByText('kq7m-2xhd-f9wa-p3ce-7mzt').waitFor();
     await stage.shot('device-password');
     await page.getByRole('dialog').locator('button', { hasText: 'Close' }).click();
-    await line.getByText('Proven by password').waitFor();
+    await line.getByText('Authenticates by password').waitFor();
     assert.deepEqual(stage.complaints, []);
   });
 });

@@ -22,7 +22,7 @@ describe('the page of DKIM and ARC', () => {
 
   const confirm = async (action: string): Promise<void> => {
     const dialog = page.getByRole('dialog');
-    await dialog.getByLabel('Why?').fill('new keys');
+    await dialog.getByLabel('Reason').fill('new keys');
     await dialog.getByRole('button', { name: action }).click();
     await dialog.waitFor({ state: 'detached' });
   };
@@ -35,14 +35,14 @@ describe('the page of DKIM and ARC', () => {
   });
 
   it('makes the next keys, looks for them in DNS, and uses them', async () => {
-    await page.getByRole('button', { name: 'Make new keys' }).click();
-    await confirm('Make keys');
-    await page.getByText('does not sign yet').waitFor();
+    await page.getByRole('button', { name: 'Generate new keys' }).click();
+    await confirm('Generate keys');
+    await page.getByText('not active yet').waitFor();
     await page.getByRole('button', { name: 'Check DNS' }).first().click();
     await page.getByText('not published yet').first().waitFor();
-    await page.getByRole('button', { name: 'Use these keys' }).first().click();
-    await confirm('Use these keys');
-    await page.getByText('does not sign yet').waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Activate keys' }).first().click();
+    await confirm('Activate keys');
+    await page.getByText('not active yet').waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Revoke' }).last().click();
     await confirm('Revoke');
     await page.getByText('revoked', { exact: true }).waitFor();

@@ -22,45 +22,45 @@ describe('the page of connections', () => {
 
   it('shows rules in words, limits with their source, and what was refused', async () => {
     await page.goto(`${web.url}/mail-flow/door`);
-    await page.getByText('Only these senders: scanner@example.org').waitFor();
-    await page.getByText('Recipients of one mail: 200').waitFor();
+    await page.getByText('Allowed senders: scanner@example.org').waitFor();
+    await page.getByText('Recipients per message: 200').waitFor();
     await page.getByText('rule “Blocked network”').waitFor();
   });
 
   it('says what a client would be told', async () => {
-    await page.getByLabel('Address of the client').fill('203.0.113.9');
-    await page.getByRole('button', { name: 'Try' }).click();
+    await page.getByLabel('Client address').fill('203.0.113.9');
+    await page.getByRole('button', { name: 'Test' }).click();
     await page.getByText('Connection: 554 5.7.1 Access denied').waitFor();
   });
 
   it('sets rules only when they were checked, and warns before the own mail server is locked out', async () => {
-    await page.getByRole('button', { name: 'Edit the rules' }).click();
+    await page.getByRole('button', { name: 'Edit rules' }).click();
     const dialog = page.getByRole('dialog');
     const save = dialog.getByRole('button', { name: 'Save' });
-    await dialog.getByLabel('Why?').fill('a new rule');
+    await dialog.getByLabel('Reason').fill('a new rule');
     await dialog.getByLabel('Rules (YAML)').fill('- { name: Own mail server, connect: refused }');
     await dialog.getByRole('button', { name: 'Check' }).click();
     await dialog.getByText("Line 1: 'refused' is none of refuse, later").waitFor();
     assert.ok(await save.isDisabled());
     await dialog.getByLabel('Rules (YAML)').fill('- { name: Own mail server, connect: refuse }');
     await dialog.getByRole('button', { name: 'Check' }).click();
-    await dialog.getByText('1204 mails from 192.0.2.10 on inside').waitFor();
+    await dialog.getByText('1204 messages from 192.0.2.10 on inside').waitFor();
     assert.ok(await save.isDisabled());
     await stage.accessible('connection rules');
     await stage.shot('connection rules');
-    await dialog.getByLabel('Set the rules although').check();
+    await dialog.getByLabel('Save even though').check();
     await save.click();
-    await page.getByText('May not connect').waitFor();
+    await page.getByText('Reject connections').waitFor();
   });
 
   it('changes a limit, and gives it back to the file', async () => {
     for (const [value, shown] of [
-      ['50', 'Largest mail (MB): 50'],
-      ['', 'Largest mail (MB): 100'],
+      ['50', 'Maximum message size (MB): 50'],
+      ['', 'Maximum message size (MB): 100'],
     ] as const) {
-      await page.getByRole('button', { name: 'Change: Largest mail (MB)' }).click();
+      await page.getByRole('button', { name: 'Edit: Maximum message size (MB)' }).click();
       await page.getByLabel('Value').fill(value);
-      await page.getByLabel('Why?').fill('large plans');
+      await page.getByLabel('Reason').fill('large plans');
       await stage.accessible('limit');
       await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
       await page.getByText(shown).waitFor();
@@ -69,13 +69,13 @@ describe('the page of connections', () => {
 
   it('reads a typed dot as a thousands separator in a count, and as a decimal point in a size', async () => {
     for (const [limit, typed, shown] of [
-      ['Recipients of one mail', '1.000', '1,000'],
-      ['Largest mail (MB)', '2.5', '2.5'],
+      ['Recipients per message', '1.000', '1,000'],
+      ['Maximum message size (MB)', '2.5', '2.5'],
     ] as const) {
-      await page.getByRole('button', { name: `Change: ${limit}` }).click();
+      await page.getByRole('button', { name: `Edit: ${limit}` }).click();
       await page.getByLabel('Value').clear();
       await page.getByLabel('Value').pressSequentially(typed);
-      await page.getByLabel('Why?').fill('newsletter');
+      await page.getByLabel('Reason').fill('newsletter');
       await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
       await page.getByText(`${limit}: ${shown}`).waitFor();
     }

@@ -23,24 +23,24 @@ describe('the page', () => {
     await page.goto(`${stage.web.url}/people`);
     await page.getByLabel('Address to erase').fill(bob);
     await page.keyboard.press('Enter');
-    await page.getByText('can never be decrypted here again').waitFor();
+    await page.getByText('can never again decrypt').waitFor();
     await stage.check('erasure');
     await stage.readableInDark('erasure');
     await page.getByRole('button', { name: 'Erase…' }).click();
-    await page.getByLabel('Why?').fill('case 7');
-    const erase = page.getByRole('button', { name: 'Erase for good' });
+    await page.getByLabel('Reason').fill('case 7');
+    const erase = page.getByRole('button', { name: 'Erase permanently' });
     assert.equal(await erase.isDisabled(), true);
     await page.getByRole('dialog').getByRole('textbox').last().fill(bob);
     await erase.click();
     const saved = page.waitForEvent('download');
-    await page.getByRole('button', { name: `Statement about ${bob}` }).click();
+    await page.getByRole('button', { name: `Statement for ${bob}` }).click();
     assert.equal((await saved).suggestedFilename(), 'erasure.txt');
     assert.equal(stage.web.state.commands.at(-1)?.by.reason, 'case 7');
   });
 
   it('downloads the log', async () => {
     await page.goto(`${stage.web.url}/log`);
-    await page.getByRole('button', { name: 'Export the log' }).click();
+    await page.getByRole('button', { name: 'Export audit log' }).click();
     const saved = page.waitForEvent('download');
     await page.getByRole('dialog').getByRole('button', { name: 'Download' }).click();
     assert.match((await saved).suggestedFilename(), /^sealgate-log-.*\.jsonl$/);
@@ -49,11 +49,11 @@ describe('the page', () => {
 
   it('has the log stamped', async () => {
     await page.goto(`${stage.web.url}/certificates/time-stamps`);
-    await page.getByRole('button', { name: 'Choose how often' }).click();
-    await page.getByLabel('Why?').fill('audit plan');
+    await page.getByRole('button', { name: 'Set frequency' }).click();
+    await page.getByLabel('Reason').fill('audit plan');
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await page.getByText('at most once in 1 h').waitFor();
+    await page.getByText('at most every 1 h').waitFor();
     await stage.shot('log stamps');
   });
 });

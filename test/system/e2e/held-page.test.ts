@@ -48,15 +48,15 @@ describe('the page of held mails', () => {
   it('shows the rule that holds a mail, its structure, and the filters of a search', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/held`);
-    await page.getByText('Held by the rule “Boss reads it”').waitFor();
+    await page.getByText('Quarantined by rule “Boss reads it”').waitFor();
     await stage.check('held');
     await page.goto(`${web.url}/mails/${HELD_ID}`);
-    await page.getByRole('button', { name: 'Show its structure' }).click();
+    await page.getByRole('button', { name: 'Show structure' }).click();
     await page.getByText('smime.p7m').waitFor();
     await stage.check('held structure');
     await stage.readableInDark('held structure');
     await page.goto(`${web.url}/mails?from=anna`);
-    await page.getByLabel('Next mail server').waitFor();
+    await page.getByLabel('Next hop').waitFor();
     await stage.check('mail filters');
   });
 
@@ -72,11 +72,11 @@ describe('the page of held mails', () => {
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('This is done to 2 mails.').waitFor();
-    await dialog.getByLabel('Why?').focus();
+    await dialog.getByText('This applies to 2 messages.').waitFor();
+    await dialog.getByLabel('Reason').focus();
     await page.keyboard.type('not for them');
     await stage.shot('held-dialog');
-    await dialog.getByRole('button', { name: 'Return to the sender' }).focus();
+    await dialog.getByRole('button', { name: 'Bounce' }).focus();
     await page.keyboard.press('Enter');
     await dialog.waitFor({ state: 'detached' });
     const [last] = web.state.commands.slice(-1);
@@ -87,15 +87,15 @@ describe('the page of held mails', () => {
     const { page, web } = stage;
     for (let n = 1000; n < 3100; n++) web.state.held.push(held(`m-${n}`, 1, { sender: `p${n}@example.org` }));
     await page.goto(`${web.url}/mails/held`);
-    await page.getByLabel('Order').selectOption({ label: 'Sender, descending' });
+    await page.getByLabel('Sort by').selectOption({ label: 'Sender, descending' });
     await page.getByText('p3099@example.org').waitFor();
     await page.getByRole('button', { name: 'Next page' }).click();
     await page.getByText('p2999@example.org').waitFor();
     await page.getByText('2102 entries · page 2').waitFor();
     const saved = page.waitForEvent('download');
-    await page.getByRole('button', { name: 'CSV file' }).click();
+    await page.getByRole('button', { name: 'Export CSV' }).click();
     const file = await saved;
-    assert.equal(file.suggestedFilename(), 'Held mails.csv');
+    assert.equal(file.suggestedFilename(), 'Quarantine.csv');
     assert.equal((await text(await file.createReadStream())).match(/@example\.org/g)?.length, 2102);
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('held-pages');
@@ -112,9 +112,9 @@ describe('the page of held mails', () => {
     const first = (id: string) => page.locator(`a.sg-row-link:first-child[href$="${id}"]`).waitFor();
     await page.goto(`${web.url}/mails`);
     await first(WAITING_ID);
-    await page.getByLabel('Order').selectOption({ label: 'Time, ascending' });
+    await page.getByLabel('Sort by').selectOption({ label: 'Time, ascending' });
     await first(MAIL_ID);
-    await page.getByLabel('Order').selectOption({ label: 'Sender, descending' });
+    await page.getByLabel('Sort by').selectOption({ label: 'Sender, descending' });
     await page.reload();
     await page.getByText('3 entries').waitFor();
     await first(WAITING_ID);
@@ -123,10 +123,10 @@ describe('the page of held mails', () => {
     );
     appendFileSync(join(web.layout.trace, 'receive.jsonl'), `${more.join('\n')}\n`);
     await page.reload();
-    await page.getByText(/Only the newest \d+ mails that fit are sorted/).waitFor();
+    await page.getByText(/Only the \d+ most recent matches are sorted/).waitFor();
     await stage.shot('mails-sorted');
     const saved = page.waitForEvent('download');
-    await page.getByRole('button', { name: 'CSV file' }).click();
+    await page.getByRole('button', { name: 'Export CSV' }).click();
     assert.deepEqual(
       (await text(await (await saved).createReadStream())).match(/p\d+(?=@many)/g),
       more.map((_, n) => `p${2099 - n}`),
@@ -136,7 +136,7 @@ describe('the page of held mails', () => {
   it('sets the daily mail', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/held`);
-    await page.getByLabel('To these addresses of yours').fill('postmaster@example.org');
+    await page.getByLabel('Recipients (internal addresses)').fill('postmaster@example.org');
     await page.getByRole('button', { name: 'Save' }).click();
     await until(
       () => web.state.commands.at(-1)?.name === 'setDigest',

@@ -27,7 +27,7 @@ describe('the store of keys', () => {
     await row.getByText('d4d4 d4d4').waitFor();
     await row.getByRole('button', { name: 'Trust' }).click();
     await page.getByRole('dialog').getByText('d4d4 d4d4').waitFor();
-    await page.getByLabel('Why?').fill('read out by their office');
+    await page.getByLabel('Reason').fill('read out by their office');
     await stage.check('trust an authority');
     await page.getByRole('dialog').getByRole('button', { name: 'Trust' }).click();
     await row.waitFor({ state: 'detached' });
@@ -40,24 +40,24 @@ describe('the store of keys', () => {
       ({ kind, technology }) => kind === 'own' && technology === 'smime',
     );
     await page.goto(`${web.url}/certificates/${own?.id}`);
-    await page.getByText('The last protected mail').first().waitFor();
+    await page.getByText('Last protected message').first().waitFor();
     await stage.check('own certificate');
-    await page.getByRole('button', { name: 'Ask another CA by file' }).click();
-    await page.getByLabel('Why?').fill('public certificate');
+    await page.getByRole('button', { name: 'Create CSR' }).click();
+    await page.getByLabel('Reason').fill('public certificate');
     await stage.check('request by file');
     const download = page.waitForEvent('download');
-    await page.getByRole('button', { name: 'Save the request' }).click();
+    await page.getByRole('button', { name: 'Download CSR' }).click();
     assert.equal((await download).suggestedFilename(), `${own?.addresses[0]}.csr`);
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await page.getByRole('button', { name: 'Install the answer' }).click();
-    await page.getByRole('dialog').getByText('A ZIP of many files').waitFor();
+    await page.getByRole('button', { name: 'Install certificate' }).click();
+    await page.getByRole('dialog').getByText('Bulk import (ZIP').waitFor();
     await page.keyboard.press('Escape');
   });
 
   it('switches off the mails to owners', async () => {
     await page.goto(`${web.url}/certificates/ending`);
-    await page.getByLabel('Tell the owners by mail').waitFor();
-    await page.getByRole('switch', { name: 'Tell the owners by mail' }).click();
+    await page.getByLabel('Notify owners by email').waitFor();
+    await page.getByRole('switch', { name: 'Notify owners by email' }).click();
     await until(
       async () => web.state.commands.at(-1)?.name === 'owner notices false',
       10_000,
@@ -67,16 +67,16 @@ describe('the store of keys', () => {
 
   it('says which import a restart has broken off', async () => {
     await page.goto(`${web.url}/certificates/import`);
-    await page.getByText('1234 files are through').waitFor();
+    await page.getByText('1234 files processed').waitFor();
   });
 
   it('has the switch for attached key files among the rules', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Change the rules' }).click();
-    await page.getByRole('switch', { name: 'Take them out of the mail' }).click();
+    await page.getByRole('button', { name: 'Edit rules' }).click();
+    await page.getByRole('switch', { name: 'Remove them from the message' }).click();
     await stage.check('rules for all mails');
     await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText('There is a draft that is not in force').waitFor();
+    await page.getByText('There is an unpublished draft').waitFor();
     assert.equal(web.state.draft?.detachKeys, true);
     assert.deepEqual(stage.complaints, []);
   });

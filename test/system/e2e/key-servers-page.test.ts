@@ -33,21 +33,21 @@ describe('the page of key servers', () => {
     await stage.shot('a key server');
     await page.getByRole('button', { name: 'Done' }).click();
     await page.getByText('for ministry.example, .ministry.example').waitFor();
-    await page.getByRole('button', { name: 'Save the key servers' }).click();
-    await page.getByLabel('Why?').fill('their directory is public');
-    await page.getByRole('dialog').getByRole('button', { name: 'Save the key servers' }).click();
+    await page.getByRole('button', { name: 'Save key servers' }).click();
+    await page.getByLabel('Reason').fill('their directory is public');
+    await page.getByRole('dialog').getByRole('button', { name: 'Save key servers' }).click();
     await page.getByText('Saved').waitFor();
   });
 
   it('shows what each server has for an address, and imports one of it', async () => {
     await page.goto(`${web.url}/certificates/servers`);
-    await page.getByLabel('Mail address').fill('petra@partner.example');
+    await page.getByLabel('Email address').fill('petra@partner.example');
     await page.getByRole('button', { name: 'Search' }).click();
     await page.getByText('No result: no answer within 10000 ms').waitFor();
     await stage.accessible('keys found');
     await stage.shot('keys found');
     await page.getByRole('button', { name: 'Import' }).click();
-    await page.getByLabel('Why?').fill('compared by telephone');
+    await page.getByLabel('Reason').fill('compared by telephone');
     await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click();
     await page.getByText('Imported').first().waitFor();
   });

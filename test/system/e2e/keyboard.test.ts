@@ -55,7 +55,7 @@ describe('the page by keyboard alone', () => {
   }
   /** The button that has opened the dialog is gone afterwards. */
   async function giveReason(): Promise<void> {
-    await keys.rest(page.getByLabel('Why?'));
+    await keys.rest(page.getByLabel('Reason'));
     await enter('asked for');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await keys.rest(page.locator('main *'));
@@ -63,7 +63,7 @@ describe('the page by keyboard alone', () => {
 
   it('signs in, and begins at the heading; after loading, with a link past the menu', async () => {
     await page.goto(gateway.webUrl);
-    await keys.rest(field('Name'));
+    await keys.rest(field('Username'));
     await page.keyboard.type('admin');
     await page.keyboard.press('Tab');
     await enter(/password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '');
@@ -71,7 +71,7 @@ describe('the page by keyboard alone', () => {
     await page.reload();
     await heading('Overview').waitFor();
     await page.keyboard.press('Tab');
-    await keys.rest(link('Skip to the content'));
+    await keys.rest(link('Skip to content'));
     await page.keyboard.press('Enter');
     await keys.rest(page.getByRole('main'));
   });
@@ -99,7 +99,7 @@ describe('the page by keyboard alone', () => {
     await open('Operators');
     await keys.press(link('Roles'));
     // The first one is longer than the window.
-    for (const opener of [button('Add a role'), button('Look at the past')]) {
+    for (const opener of [button('Add role'), button('View past state')]) {
       await keys.press(opener);
       await keys.rest(page.locator('[role=dialog] *'));
       assert.deepEqual(await keys.round(), []);
@@ -110,20 +110,20 @@ describe('the page by keyboard alone', () => {
   });
 
   it('gives the focus back to a button that was busy', async () => {
-    await open('Mailbox');
+    await open('Demo mailbox');
     await keys.press(button('Send with OpenPGP'));
     await page.locator('.sg-row-button').first().waitFor();
     await keys.rest(button('Send with OpenPGP'));
   });
 
   it('adds a rule for HR, moves it, and publishes it', async () => {
-    await open('Rules');
-    await keys.press(button('Change the rules'));
+    await open('Policy');
+    await keys.press(button('Edit rules'));
     await keys.rest(page.locator('main *'));
-    await keys.press(button('Add a rule at the beginning'));
-    await keys.rest(field('Name of the rule'));
-    await keys.type(field('Name of the rule'), 'HR');
-    await keys.press(button('Add a condition'));
+    await keys.press(button('Add rule at top'));
+    await keys.rest(field('Rule name'));
+    await keys.type(field('Rule name'), 'HR');
+    await keys.press(button('Add condition'));
     await keys.reach(page.getByRole('combobox', { name: 'Condition' }).nth(2));
     await page.keyboard.type('Sender');
     await page.keyboard.press('Tab');
@@ -141,10 +141,12 @@ describe('the page by keyboard alone', () => {
   it('finds the mail that this rule holds, and releases it', async () => {
     const mail = 'From: hr-ann@example.org\r\nTo: bob@partner.example\r\nSubject: Pay\r\n\r\nHello\r\n';
     await submit(gateway.insidePort, { from: 'hr-ann@example.org', to: ['bob@partner.example'], mail });
-    await open('Mails');
+    await open('Message tracking');
     await keys.type(field('Search'), 'hr-ann');
     await page.locator('a.sg-row-link', { hasText: 'alice@' }).waitFor({ state: 'detached' });
-    await keys.press(page.locator('a.sg-row-link', { hasText: 'hr-ann@' }).filter({ hasText: 'held' }));
+    await keys.press(
+      page.locator('a.sg-row-link', { hasText: 'hr-ann@' }).filter({ hasText: 'quarantined' }),
+    );
     await keys.press(button('Release'));
     await giveReason();
     await button('Release').waitFor({ state: 'detached' });
@@ -160,8 +162,8 @@ describe('the page by keyboard alone', () => {
     await keys.rest(button('Menu'));
     await page.keyboard.press('Enter');
     await keys.rest(page.locator('nav *'));
-    await open('Rules');
-    await keys.press(button('Change the rules'));
+    await open('Policy');
+    await keys.press(button('Edit rules'));
     await keys.rest(page.locator('main *'));
     await keys.reach(page.locator('main :is(a, button, input, select):visible').last());
     assert.deepEqual(await keys.round('Shift+Tab'), []);

@@ -59,7 +59,7 @@ describe('the page of a mail that waits', () => {
     await page.goto(`${web.url}/mails/${MAIL_ID}`);
     await page.getByText('900 bytes').waitFor();
     await page.getByText('deleted by olga: sent by accident').waitFor();
-    await page.getByText('stopped by olga: the price may be wrong').waitFor();
+    await page.getByText('on hold by olga: the price may be wrong').waitFor();
     await stage.check('mail-by-hand');
     await stage.readableInDark('mail-by-hand');
   });
@@ -68,8 +68,8 @@ describe('the page of a mail that waits', () => {
     const { page, web } = stage;
     await page.setViewportSize(PHONE);
     await page.goto(`${web.url}/mails/${MAIL_ID}`);
-    await page.getByRole('button', { name: 'Replay the decision' }).click();
-    await page.getByText('The same decision').waitFor();
+    await page.getByRole('button', { name: 'Replay decision' }).click();
+    await page.getByText('Same decision').waitFor();
     await page.getByText('Found: outgoing').waitFor();
     await stage.accessible('replay');
     await stage.fitsWidth('replay');
@@ -82,21 +82,21 @@ describe('the page of a mail that waits', () => {
       await page.goto(`${web.url}${path}`);
       await page.getByRole('button', { name: action }).click();
       const dialog = page.getByRole('dialog');
-      await dialog.getByLabel('Why?').fill(`because of ${action}`);
+      await dialog.getByLabel('Reason').fill(`because of ${action}`);
       await stage.accessible(action);
       await stage.shot(`mail-dialog-${action}`);
       await dialog.getByRole('button', { name: action }).click();
       await dialog.waitFor({ state: 'detached' });
     };
-    await perform(`/mails/${MAIL_ID}`, 'Stop');
-    await perform(`/mails/${MAIL_ID}`, 'Return');
+    await perform(`/mails/${MAIL_ID}`, 'Hold');
+    await perform(`/mails/${MAIL_ID}`, 'Bounce');
     await perform(`/mails/${MAIL_ID}`, 'Delete');
     await perform(`/mails/${HELD_ID}`, 'Release');
     assert.deepEqual(
       web.state.commands.slice(-4).map(({ name, by }) => [name, by.actor, by.reason]),
       [
-        ['stop', 'operator/admin', 'because of Stop'],
-        ['giveBack', 'operator/admin', 'because of Return'],
+        ['stop', 'operator/admin', 'because of Hold'],
+        ['giveBack', 'operator/admin', 'because of Bounce'],
         ['remove', 'operator/admin', 'because of Delete'],
         ['pastRule', 'operator/admin', 'because of Release'],
       ],
@@ -107,7 +107,7 @@ describe('the page of a mail that waits', () => {
   it('follows a held mail that goes on', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/${HELD_ID}`);
-    const release = page.getByRole('button', { name: 'Process again' });
+    const release = page.getByRole('button', { name: 'Reprocess' });
     await release.waitFor();
     const held = journals.protect.find(({ spoolId }) => spoolId === HELD_ID);
     const recipients = held?.recipients.map((one) => ({ ...one, end: 'deleted', why: '' }));

@@ -68,12 +68,12 @@ describe('the management page', () => {
     await page.locator('input[autocomplete=username]').fill('admin');
     await page.locator('input[autocomplete=current-password]').fill('wrong');
     await page.getByRole('button', { name: 'Sign in' }).click();
-    await page.getByText('Name or password is wrong.').waitFor();
+    await page.getByText('Incorrect username or password.').waitFor();
     await accessible('sign-in');
     await shot('sign-in');
     await page.locator('input[autocomplete=current-password]').fill(PASSWORD);
     await page.keyboard.press('Enter');
-    await page.getByText('All is well').waitFor();
+    await page.getByText('All systems operational').waitFor();
   });
 
   it('sends a sample from the mailbox, and empties it', async () => {
@@ -100,11 +100,11 @@ describe('the management page', () => {
     await page.getByText('anna@example.org').first().waitFor();
     await page.route('**/trpc/**', (route) => route.abort());
     await page.getByLabel('Search').fill('ben');
-    await page.getByText('The gateway cannot be reached').first().waitFor();
+    await page.getByText('Cannot reach the gateway').first().waitFor();
     await accessible('not reached');
     await shot('people-not-reached');
     await page.unroute('**/trpc/**');
-    await page.getByText('The gateway cannot be reached').first().waitFor({ state: 'detached' });
+    await page.getByText('Cannot reach the gateway').first().waitFor({ state: 'detached' });
     await page.getByText('ben@example.org').first().waitFor();
   });
 

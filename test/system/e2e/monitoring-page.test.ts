@@ -45,7 +45,7 @@ it('plots protection over time, for the keyboard and as a table, too', async () 
   await plot.getByText('S/MIME 20').waitFor();
   await plot.getByRole('slider').press('Home');
   await plot.getByText('S/MIME 0').waitFor();
-  await plot.getByText('As a table').press('Enter');
+  await plot.getByText('Show as table').press('Enter');
   await plot.getByRole('table').waitFor();
   const cells = await plot.locator('tbody td:nth-of-type(1)').allTextContents();
   assert.deepEqual([cells.length, cells.reduce((sum, cell) => sum + Number(cell), 0)], [24, 20]);
@@ -64,7 +64,7 @@ it('adds, tests and removes a channel, and shows one that fails', async () => {
   await page.getByLabel('Name').fill('Night shift');
   await page.getByRole('radio', { name: 'Webhook' }).check();
   await page.getByLabel('Address').fill('https://pager.example');
-  await page.getByLabel('Why?').fill('on call');
+  await page.getByLabel('Reason').fill('on call');
   const buffer = Buffer.from('a CA');
   await page.locator('input[type=file]').setInputFiles({ name: 'ca.pem', mimeType: 'text/plain', buffer });
   await stage.accessible('alarm channel');
@@ -73,7 +73,7 @@ it('adds, tests and removes a channel, and shows one that fails', async () => {
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
   assert.ok((await saved).postData()?.includes(`"trusted":{"base64":"${buffer.toString('base64')}"}`));
   await page.getByRole('button', { name: 'Remove: night-shift' }).click();
-  await page.getByLabel('Why?').fill('no more');
+  await page.getByLabel('Reason').fill('no more');
   await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
   await page.getByText('https://pager.example').waitFor({ state: 'detached' });
 });
@@ -86,8 +86,8 @@ it('shows an operator of certificates what ends and no mail, and is not "well" w
   await page.locator('input[autocomplete=username]').fill('carl');
   await page.locator('input[autocomplete=current-password]').fill(PASSWORD);
   await page.keyboard.press('Enter');
-  await page.getByText('Not ready for mail yet').waitFor();
-  await page.getByRole('heading', { name: 'Ends within 30 days' }).waitFor();
-  assert.equal(await page.getByText('Mail over time').count(), 0);
+  await page.getByText('Not ready for mail').waitFor();
+  await page.getByRole('heading', { name: 'Expiring within 30 days' }).waitFor();
+  assert.equal(await page.getByText('Mail statistics').count(), 0);
   assert.deepEqual(stage.complaints, []);
 });

@@ -14,11 +14,11 @@ describe('the page of notices', () => {
   it('shows a notice as it is typed, and what is wrong with its words', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('tab', { name: 'Notices' }).click();
+    await page.getByRole('tab', { name: 'Notifications' }).click();
     await page.getByText('Encrypted (S/MIME)').waitFor();
-    await page.getByLabel('Notice', { exact: true }).selectOption('delayed');
+    await page.getByLabel('Notification', { exact: true }).selectOption('delayed');
     await page.getByLabel('Text', { exact: true }).fill('Late for {recipient}');
-    await page.getByText('Delayed, English: {recipients} is missing.').waitFor();
+    await page.getByText('Delay warning, English: {recipients} is missing.').waitFor();
     await stage.accessible('notices');
     await stage.shot('notices');
     await stage.readableInDark('notices');
@@ -27,10 +27,10 @@ describe('the page of notices', () => {
     await page.setViewportSize(NARROW);
     await stage.fitsWidth('notices');
     await stage.shot('notices-320');
-    await page.getByRole('button', { name: 'Save the texts' }).click();
-    await page.getByText('The next notice has these texts').waitFor();
-    await page.getByRole('button', { name: 'Back to the built-in texts' }).waitFor();
-    assert.equal(await page.getByLabel('Notice', { exact: true }).inputValue(), 'delayed');
+    await page.getByRole('button', { name: 'Save templates' }).click();
+    await page.getByText('New notifications will use these templates').waitFor();
+    await page.getByRole('button', { name: 'Restore defaults' }).waitFor();
+    assert.equal(await page.getByLabel('Notification', { exact: true }).inputValue(), 'delayed');
     assert.match(await page.getByLabel('Text', { exact: true }).inputValue(), /^Late for <b>/);
   });
 });

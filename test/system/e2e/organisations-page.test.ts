@@ -20,7 +20,7 @@ describe('the page with two organisations', () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/rules`);
     await page.getByText('Outgoing').first().waitFor();
-    const choice = page.getByLabel('Whose rules');
+    const choice = page.getByLabel('Rule set');
     if (await choice.isVisible()) throw new Error('there is one organisation only');
     web.state.organisations.set('town', {
       name: 'town',
@@ -35,8 +35,8 @@ describe('the page with two organisations', () => {
     await stage.accessible('rules of an organisation');
     await stage.shot('organisation-rules');
     await page.goto(`${web.url}/operators`);
-    await page.getByRole('button', { name: 'Add an operator' }).click();
-    await page.getByLabel('Sees and manages').selectOption('town');
+    await page.getByRole('button', { name: 'Add operator' }).click();
+    await page.getByLabel('Manages').selectOption('town');
     await stage.accessible('operator of an organisation');
     await stage.shot('organisation-operator');
   });
@@ -47,28 +47,25 @@ describe('the page with two organisations', () => {
     organisations.set('town', { ...organisations.get('town')!, readElsewhere: ['archive@example.org'] });
     await page.goto(`${web.url}/operators/organisations`);
     await page.getByText('alerts about it, to archive@example.org').waitFor();
-    await page.getByRole('button', { name: 'Add an organisation' }).click();
+    await page.getByRole('button', { name: 'Add organisation' }).click();
     await page.getByRole('dialog').getByLabel('Name').fill('Clinic');
-    await stage.confirm('Add an organisation');
+    await stage.confirm('Add organisation');
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('organisations');
     await stage.shot('organisations-phone');
     await page.setViewportSize(DESK);
     await stage.accessible('organisations');
     await stage.shot('organisations');
-    await page
-      .getByRole('group', { name: 'clinic' })
-      .getByRole('button', { name: 'Give it a domain' })
-      .click();
+    await page.getByRole('group', { name: 'clinic' }).getByRole('button', { name: 'Assign domain' }).click();
     await page.getByRole('dialog').getByRole('combobox').selectOption('town.example');
-    await stage.confirm('Give it a domain');
+    await stage.confirm('Assign domain');
     assert.deepEqual(organisations.get('clinic')?.domains, ['town.example']);
     operators.set('otto', { ...operators.get('admin')!, id: 'otto' });
     await page.goto(`${web.url}/operators`);
     await page.getByRole('button', { name: /otto/ }).click();
-    await page.getByRole('menuitem', { name: 'Choose the organisation' }).click();
-    await page.getByLabel('Sees and manages').selectOption('clinic');
-    await stage.confirm('Choose the organisation');
+    await page.getByRole('menuitem', { name: 'Set organisation' }).click();
+    await page.getByLabel('Manages').selectOption('clinic');
+    await stage.confirm('Set organisation');
     assert.equal(operators.get('otto')?.organisation, 'clinic');
     await page.getByRole('link', { name: 'Organisations' }).click();
     await page.getByRole('group', { name: 'town' }).getByRole('button', { name: 'Remove' }).click();

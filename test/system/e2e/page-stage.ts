@@ -58,11 +58,11 @@ export async function pageStage(): Promise<PageStage> {
       await page.locator('input[autocomplete=username]').fill('admin');
       await page.locator('input[autocomplete=current-password]').fill(PASSWORD);
       await page.keyboard.press('Enter');
-      await page.getByText('All is well').waitFor();
+      await page.getByText('All systems operational').waitFor();
     },
     async confirm(action) {
       const dialog = page.getByRole('dialog');
-      await dialog.getByLabel('Why?').fill(`because of ${action}`);
+      await dialog.getByLabel('Reason').fill(`because of ${action}`);
       await look.accessible(page, action);
       await shot(`dialog ${action}`);
       await dialog.getByRole('button', { name: action, exact: true }).click();

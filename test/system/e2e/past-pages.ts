@@ -20,7 +20,7 @@ export function pastPages(staged: () => PastStage): void {
   let page: Page;
   const complaints: string[] = [];
   const go = (name: string) => page.getByRole('link', { name, exact: true }).click();
-  const mark = () => page.getByRole('region', { name: 'Past moment' });
+  const mark = () => page.getByRole('region', { name: 'Past state' });
   /** It keeps the moment, and nothing on it is refused. */
   async function open(links: string, name: string): Promise<void> {
     await page.locator(links, { hasText: name }).first().click();
@@ -54,7 +54,7 @@ export function pastPages(staged: () => PastStage): void {
     await page.keyboard.press('Enter');
     await page.getByRole('link', { name: 'History of admin' }).waitFor();
     assert.equal(await page.getByText('otto').count(), 0);
-    assert.equal(await page.getByRole('link', { name: 'Mails', exact: true }).count(), 0);
+    assert.equal(await page.getByRole('link', { name: 'Message tracking', exact: true }).count(), 0);
     for (const place of await page.locator('a.sg-nav').allTextContents()) {
       await open('a.sg-nav', place);
       // The previous page's tabs stay, none of them active, until the new page has rendered.
@@ -63,10 +63,10 @@ export function pastPages(staged: () => PastStage): void {
     }
     await go('Cluster');
     await page.getByRole('heading', { name: 'Cluster key' }).waitFor();
-    await go('People & domains');
+    await go('Users & domains');
     await page.reload();
     await page.getByRole('link', { name: 'History of carl@example.org' }).waitFor();
-    await mark().getByText(`position ${stage.then.position} of the log`).waitFor();
+    await mark().getByText(`log position ${stage.then.position}.`).waitFor();
     assert.equal(await page.getByText('dora@example.org').count(), 0);
     assert.equal(await page.getByRole('button', { name: /^Add/ }).count(), 0);
     await look('past-people');
@@ -77,12 +77,12 @@ export function pastPages(staged: () => PastStage): void {
 
   it('is reached from the decision on a mail, which is replayed with the rules of then', async () => {
     await page.goto(`${stage.gateway.webUrl}/mails/${stage.spoolId}`);
-    await page.getByRole('button', { name: 'Replay the decision' }).click();
-    await page.getByText('The same decision', { exact: true }).first().waitFor();
-    await go('Show the gateway as it was at this decision');
+    await page.getByRole('button', { name: 'Replay decision' }).click();
+    await page.getByText('Same decision', { exact: true }).first().waitFor();
+    await go('View state at the time of this decision');
     await mark().waitFor();
     await page.getByText('— winter').waitFor();
-    await page.getByRole('button', { name: 'Look at the past' }).click();
+    await page.getByRole('button', { name: 'View past state' }).click();
     await page.getByLabel('or position').fill(await headOf(stage.now));
     await page.keyboard.press('Enter');
     await page.getByText('— no more mail').waitFor();
@@ -94,9 +94,9 @@ export function pastPages(staged: () => PastStage): void {
     await go('History of Board');
     await page.getByRole('button', { name: /Changed, now rule 1.*no more mail/s }).waitFor();
     await page.getByRole('button', { name: /Added as rule 1/ }).click();
-    await page.getByRole('link', { name: 'What has changed since' }).waitFor();
+    await page.getByRole('link', { name: 'Changes since then' }).waitFor();
     await look('past-history');
-    await go('What has changed since');
+    await go('Changes since then');
     await page.getByLabel('Area').selectOption('Rule');
     await page.getByText('Rules published · cli · no more mail').waitFor();
     await page.locator('[data-kind=added]', { hasText: 'do: delete' }).waitFor();
@@ -109,10 +109,7 @@ export function pastPages(staged: () => PastStage): void {
     await page.waitForURL(/search=rules/);
     await page.reload();
     await page.getByRole('button', { name: /Rules published.*winter/s }).waitFor();
-    const [download] = await Promise.all([
-      page.waitForEvent('download'),
-      page.getByTitle('Download the list').click(),
-    ]);
+    const [download] = await Promise.all([page.waitForEvent('download'), page.getByTitle('as CSV').click()]);
     const [, ...lines] = (await savedOctets(download)).toString().trim().split('\r\n');
     assert.ok(
       lines.length >= 2 && lines.every((line) => line.includes('"Rules published"')),

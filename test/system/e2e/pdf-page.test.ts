@@ -29,12 +29,12 @@ describe('the page of PDF mail', () => {
     await page.getByRole('tab', { name: 'Settings' }).click();
     await page.getByText('Bits').first().waitFor();
     await page.getByRole('tab', { name: 'Templates' }).click();
-    const picture = page.getByRole('img', { name: 'Cover as it will look' });
+    const picture = page.getByRole('img', { name: 'Preview: Cover' });
     await picture.waitFor();
     const before = await picture.getAttribute('src');
     const isDrawn = (): Promise<boolean> =>
       page.evaluate("document.querySelector('img.sg-sheet').naturalWidth > 0");
-    await page.getByLabel('Title of the cover').fill('Grüße aus dem Norden');
+    await page.getByLabel('Cover title').fill('Grüße aus dem Norden');
     const typed = async (): Promise<boolean> =>
       (await picture.getAttribute('src')) !== before && (await isDrawn());
     await until(typed, 20_000, () => 'the preview does not follow');
@@ -43,10 +43,10 @@ describe('the page of PDF mail', () => {
     await page.setViewportSize(NARROW);
     await fitsWidth('pdf template');
     await shot('pdf-template-320');
-    await page.getByLabel('Language of the texts').selectOption('de');
-    await page.getByLabel('Page or mail').selectOption('notice');
+    await page.getByLabel('Template language').selectOption('de');
+    await page.getByLabel('Page or message').selectOption('notice');
     await page.getByText('xxxx-xxxx-xxxx-xxxx').waitFor();
-    await page.getByLabel('Page or mail').selectOption('mail');
+    await page.getByLabel('Page or message').selectOption('mail');
     await page.getByText('Verschlüsselte Nachricht von alice@').waitFor();
     await accessible('pdf carrier');
     await fitsWidth('pdf carrier');

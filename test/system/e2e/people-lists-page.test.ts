@@ -36,8 +36,8 @@ describe('the lists on the page People', () => {
         'Mail;Abteilung;Gruppen;Geburtstag\nanna@example.org;Geschäftsführung;Board;1.1.1970\nneu@example.org;HR;HR team;\n',
       ),
     );
-    await dialog.getByText('1 new, 1 changed, 2 gone').waitFor();
-    await dialog.getByText('Is “Geschäftsführung” right?').waitFor();
+    await dialog.getByText('1 new, 1 changed, 2 removed').waitFor();
+    await dialog.getByText('Does “Geschäftsführung” look correct?').waitFor();
     await dialog.locator('summary', { hasText: 'Changed' }).click();
     await dialog.getByText('department: Management → Geschäftsführung').waitFor();
     await dialog.locator('textarea').fill('staff of April');
@@ -49,10 +49,10 @@ describe('the lists on the page People', () => {
     await stage.shot('people-import-phone');
     await stage.fitsWidth('import on a phone');
     await page.setViewportSize(DESK);
-    await dialog.getByLabel('I have looked at the changes').check();
+    await dialog.getByLabel('I have reviewed these changes').check();
     await take.click();
-    await page.getByText('The list people is imported').waitFor();
-    await page.getByText('2 people').first().waitFor();
+    await page.getByText('List people imported').waitFor();
+    await page.getByText('2 users').first().waitFor();
     await stage.check('people');
   });
 
@@ -71,60 +71,60 @@ describe('the lists on the page People', () => {
 
   it('have a number of seats beside them', async () => {
     const { page } = stage;
-    await page.getByRole('button', { name: 'Change the number' }).click();
+    await page.getByRole('button', { name: 'Edit limit' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Seats').fill('500');
     await dialog.locator('textarea').fill('contract');
     await dialog.getByRole('button', { name: 'Save' }).click();
-    await page.getByText('3 of 500 seats are taken').waitFor();
+    await page.getByText('3 of 500 seats in use').waitFor();
   });
 
   it('say what rules see of a person, and which lists have it', async () => {
     const { page } = stage;
-    await page.getByLabel('Mail address').fill('anna@example.org');
+    await page.getByLabel('Email address').fill('anna@example.org');
     await page.keyboard.press('Enter');
     const known = page.getByRole('list', { name: 'Attributes and groups' });
     await known.getByText('department: Geschäftsführung').waitFor();
     await known.getByText('Group: Board').waitFor();
-    await page.getByText('From the list people').waitFor();
-    await page.getByLabel('Mail address').fill('nobody@example.org');
-    await page.getByRole('button', { name: 'Look', exact: true }).click();
-    await page.getByText('No list and no directory knows this address').waitFor();
+    await page.getByText('From list people').waitFor();
+    await page.getByLabel('Email address').fill('nobody@example.org');
+    await page.getByRole('button', { name: 'Look up', exact: true }).click();
+    await page.getByText('This address is not in any list or directory').waitFor();
   });
 
   it('come from a server that is asked once, which can be given certificates, too', async () => {
     const { page, web } = stage;
     const dialog = page.getByRole('dialog');
     await page.goto(`${web.url}/people`);
-    await page.getByRole('button', { name: 'Make keys for anna@example.org' }).click();
-    await stage.confirm('Make keys');
+    await page.getByRole('button', { name: 'Generate keys for anna@example.org' }).click();
+    await stage.confirm('Generate keys');
     assert.equal(web.state.commands.at(-1)?.name, 'createKeys');
     const ask = async (aim: string): Promise<void> => {
-      await page.getByRole('button', { name: 'Ask a server once' }).click();
+      await page.getByRole('button', { name: 'One-time LDAP sync' }).click();
       await dialog.getByLabel(aim).check();
       await dialog.getByRole('combobox').first().fill('dc1.example.org');
       await page.keyboard.press('Enter');
       await stage.shot(`once ${aim}`);
-      await dialog.getByRole('button', { name: 'Show the changes' }).click();
+      await dialog.getByRole('button', { name: 'Preview changes' }).click();
     };
-    await ask('Import people');
+    await ask('Import users');
     await dialog.getByText('dc2.example.org').waitFor();
-    await dialog.getByLabel('Keep people who are not in the file').check();
+    await dialog.getByLabel('Keep users who are not in the file').check();
     await stage.confirm('Import');
     assert.equal(web.state.commands.at(-1)?.name, 'import people');
     await ask('for Outlook');
-    await dialog.getByText('2 certificates of the gateway').waitFor();
-    await dialog.getByLabel('Why?').fill('for colleagues');
-    await dialog.getByRole('button', { name: 'Write the certificates' }).click();
-    await dialog.getByText('Refused by the server (1)').waitFor();
+    await dialog.getByText('2 gateway certificates').waitFor();
+    await dialog.getByLabel('Reason').fill('for colleagues');
+    await dialog.getByRole('button', { name: 'Write certificates' }).click();
+    await dialog.getByText('Rejected by the server (1)').waitFor();
     assert.equal(web.state.commands.at(-1)?.name, 'write certificates for Outlook');
   });
 
   it('offer their groups to who writes a rule', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/rules`);
-    await page.getByRole('button', { name: 'Change the rules' }).click();
-    await page.getByRole('button', { name: 'Add a rule at the beginning' }).click();
+    await page.getByRole('button', { name: 'Edit rules' }).click();
+    await page.getByRole('button', { name: 'Add rule at top' }).click();
     await page.getByLabel('Condition', { exact: true }).first().selectOption('group');
     await page.getByLabel('Groups').first().click();
     await page.getByRole('option', { name: 'HR team' }).click();
@@ -142,44 +142,44 @@ describe('directories on the page People', () => {
     await page.setViewportSize(DESK);
     await page.goto(`${stage.web.url}/people`);
     const branch = page.getByRole('region', { name: 'Branch', exact: true });
-    await branch.getByText('Last read').waitFor();
+    await branch.getByText('Last synchronised').waitFor();
     const office = page.getByRole('region', { name: 'Head office', exact: true });
-    await office.getByRole('button', { name: 'Look at the first difference' }).click();
+    await office.getByRole('button', { name: 'Preview first sync' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('Group board: 12 people before, 0 afterwards').waitFor();
+    await dialog.getByText('Group board: 12 users before, 0 after').waitFor();
     await dialog.locator('textarea').fill('it is right');
-    const take = dialog.getByRole('button', { name: 'Let it happen' });
+    const take = dialog.getByRole('button', { name: 'Apply changes' });
     assert.ok(await take.isDisabled(), 'a group would vanish');
     await stage.accessible('difference');
     await stage.shot('directory-difference');
-    await dialog.getByLabel('I have looked at the changes').check();
+    await dialog.getByLabel('I have reviewed these changes').check();
     await take.click();
-    await page.getByText('Head office is synchronised').waitFor();
+    await page.getByText('Head office synchronised').waitFor();
   });
 
   it('are connected step by step with the keyboard, tested on the way', async () => {
     const { page } = stage;
-    await page.getByRole('button', { name: 'Connect a directory' }).press('Enter');
+    await page.getByRole('button', { name: 'Connect directory' }).press('Enter');
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Name').fill('Factory');
     await dialog.getByLabel('Servers').first().fill('dc.branch.example.org');
     await page.keyboard.press('Enter');
     await dialog.getByText('ldaps://dc.branch.example.org').first().waitFor();
     await dialog.getByRole('button', { name: 'Test' }).click();
-    await dialog.getByText('No connection. Check the port').waitFor();
+    await dialog.getByText('Connection failed. Check the port').waitFor();
     await stage.accessible('server of a directory');
     await stage.shot('directory-server');
     const next = dialog.getByRole('button', { name: 'Next' });
     await next.click();
-    await dialog.getByLabel('User').fill('sealgate@example.org');
+    await dialog.getByLabel('Bind user').fill('sealgate@example.org');
     await dialog.getByLabel('Password').first().fill('secret');
     await page.keyboard.press('Enter');
-    await dialog.getByLabel('Place in the directory').waitFor();
+    await dialog.getByLabel('Base DN').waitFor();
     await next.click();
-    await dialog.getByLabel('People of the directory get a seat').check();
+    await dialog.getByLabel('Assign seats to directory users').check();
     await stage.shot('directory-seats');
     await next.click();
-    await dialog.getByLabel('Ask the directory when a mail needs it').check();
+    await dialog.getByLabel('Look up users while processing messages').check();
     await page.setViewportSize(PHONE);
     await stage.accessible('questions for a mail');
     await stage.fitsWidth('directory on a phone');
@@ -187,10 +187,10 @@ describe('directories on the page People', () => {
     for (let step = 5; step < 8; step++) await next.click();
     await dialog.locator('textarea').fill('the factory has its own');
     await dialog.getByRole('button', { name: 'Save' }).click();
-    await dialog.getByText('What Factory changes').waitFor();
+    await dialog.getByText('Changes from Factory').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();
     const factory = page.getByRole('region', { name: 'Factory', exact: true });
-    await factory.getByText('asked when a mail needs it').waitFor();
+    await factory.getByText('live lookups enabled').waitFor();
     await stage.fitsWidth('directories on a phone');
     await stage.shot('directories-phone');
     await page.setViewportSize(DESK);
@@ -201,7 +201,7 @@ describe('directories on the page People', () => {
     const { page } = stage;
     const dialog = page.getByRole('dialog');
     const next = dialog.getByRole('button', { name: 'Next' });
-    const change = () => page.getByRole('button', { name: 'Change the directory Factory' }).click();
+    const change = () => page.getByRole('button', { name: 'Edit directory Factory' }).click();
     async function looked(name: string): Promise<void> {
       await stage.shot(name);
       await page.setViewportSize(PHONE);
@@ -213,48 +213,48 @@ describe('directories on the page People', () => {
       await dialog.locator('textarea').fill('Outlook has keys');
       await looked('directory-change-save');
       await dialog.getByRole('button', { name: 'Save' }).click();
-      await dialog.getByText('What Factory changes').waitFor();
+      await dialog.getByText('Changes from Factory').waitFor();
     }
     await change();
     await looked('directory-change-server');
     for (let step = 1; step < 3; step++) await next.click();
     await looked('directory-change-people');
     for (let step = 3; step < 6; step++) await next.click();
-    await dialog.getByLabel('Read the certificates of people’s own mail programs').check();
+    await dialog.getByLabel('Read users’ mail client certificates').check();
     await dialog.getByLabel('Yes, to userCertificate').check();
     await looked('directory-change-certificates');
     await next.click();
-    await dialog.getByLabel('Stop and ask if more people would vanish').fill('25');
+    await dialog.getByLabel('Pause for review if removals exceed').fill('25');
     await stage.accessible('how a directory is read');
     await looked('directory-change-reading');
     await next.click();
     await saved();
-    await dialog.locator('summary', { hasText: 'Certificates that are not used' }).click();
-    await dialog.getByText('bert@example.org: it has expired').waitFor();
-    await dialog.getByText('1 certificate of the gateway is written').waitFor();
+    await dialog.locator('summary', { hasText: 'Skipped certificates' }).click();
+    await dialog.getByText('bert@example.org: expired').waitFor();
+    await dialog.getByText('1 gateway certificate published').waitFor();
     await looked('directory-change-difference');
     await dialog.getByRole('button', { name: 'Cancel' }).click();
     await change();
     await dialog.getByRole('button', { name: 'Finish' }).click();
     await dialog.getByRole('button', { name: 'Back' }).click();
-    assert.equal(await dialog.getByLabel('Stop and ask if more people would vanish').inputValue(), '25');
+    assert.equal(await dialog.getByLabel('Pause for review if removals exceed').inputValue(), '25');
     assert.deepEqual(stage.complaints, []);
   });
 
   it('say that they wait for a confirmation, also if they were silent before the change', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/people`);
-    await page.getByRole('button', { name: 'Change the directory Branch' }).click();
+    await page.getByRole('button', { name: 'Edit directory Branch' }).click();
     const dialog = page.getByRole('dialog');
     for (let step = 1; step < 3; step++) await dialog.getByRole('button', { name: 'Next' }).click();
-    await dialog.getByLabel('Place in the directory').fill('OU=Staff,DC=example,DC=org');
+    await dialog.getByLabel('Base DN').fill('OU=Staff,DC=example,DC=org');
     await dialog.getByRole('button', { name: 'Finish' }).click();
     await dialog.locator('textarea').fill('staff only');
     await dialog.getByRole('button', { name: 'Save' }).click();
-    await dialog.getByText('What Branch changes').waitFor();
+    await dialog.getByText('Changes from Branch').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();
     const branch = page.getByRole('region', { name: 'Branch', exact: true });
-    await branch.getByText('not read until you confirm').waitFor();
+    await branch.getByText('awaiting first sync').waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a directory that waits');
     await stage.shot('directory-waits-phone');

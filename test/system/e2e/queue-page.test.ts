@@ -31,18 +31,18 @@ describe('the page of the queue', () => {
     await page.goto(`${web.url}/mail-flow/queue`);
     await page.getByText('By domain').waitFor();
     await page.getByLabel('Recipient', { exact: true }).fill('petra@partner.example');
-    await page.getByRole('button', { name: 'Show', exact: true }).click();
-    await page.getByText('so DNS decides').waitFor();
+    await page.getByRole('button', { name: 'Look up', exact: true }).click();
+    await page.getByText('so DNS is used').waitFor();
     await stage.check('queue route');
   });
 
   it('returns all mail to a domain, with a reason and words for the senders', async () => {
     const { page } = stage;
-    await page.getByRole('button', { name: 'Return', exact: true }).click();
+    await page.getByRole('button', { name: 'Bounce', exact: true }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByLabel('Text for the senders').fill('This company has closed.');
-    await dialog.getByLabel('Why?').fill('they told us');
-    await dialog.getByRole('button', { name: 'Return', exact: true }).click();
+    await dialog.getByLabel('Note to the senders').fill('This company has closed.');
+    await dialog.getByLabel('Reason').fill('they told us');
+    await dialog.getByRole('button', { name: 'Bounce', exact: true }).click();
     await page.getByText('1 message for partner.example bounced').waitFor();
     assert.deepEqual(stage.complaints, []);
   });

@@ -38,9 +38,9 @@ describe('a replacement on the page of a cluster', () => {
   const commands = (from: number): string[] =>
     web.state.commands.slice(from).map(({ name, by }) => `${name}: ${by.reason}`);
   const begin = async (name: string, why: string): Promise<void> => {
-    await dialog().getByLabel('Why?').fill(why);
+    await dialog().getByLabel('Reason').fill(why);
     await dialog().getByLabel(`Type ${name} to confirm`).fill(name);
-    await dialog().getByRole('button', { name: 'Begin' }).click();
+    await dialog().getByRole('button', { name: 'Start' }).click();
     await dialog().getByText(`${name} is being replaced`).waitFor();
   };
 
@@ -50,27 +50,27 @@ describe('a replacement on the page of a cluster', () => {
     await page.goto(`${web.url}/cluster`);
     assert.equal(await page.getByRole('button', { name: 'Replace gw-1' }).count(), 0, 'itself');
     await page.getByRole('button', { name: 'Replace gw-3' }).click();
-    await page.getByText('A token for the new gateway is made').waitFor();
-    await page.getByText('gw-3 is taken out for good').waitFor();
+    await page.getByText('The new gateway joins with a join token').waitFor();
+    await page.getByText('gw-3 is permanently removed').waitFor();
     await stage.check('replace', NARROW);
     await begin('gw-3', 'disk broken');
-    await dialog().getByText('Waits for the new gateway').waitFor();
-    await dialog().getByRole('button', { name: 'Make the token' }).click();
+    await dialog().getByText('Waiting for the new gateway').waitFor();
+    await dialog().getByRole('button', { name: 'Create join token' }).click();
     await dialog().getByText('sealgate cluster join 192.0.2.10:2528 SG1.').waitFor();
     await stage.check('replace-token', NARROW);
     await stage.readableInDark('replace-token');
     await page.keyboard.press('Escape');
     await dialog().waitFor({ state: 'detached' });
-    await page.getByText('Why: disk broken').waitFor();
+    await page.getByText('Reason: disk broken').waitFor();
     assert.equal(await page.getByRole('button', { name: 'Replace gw-2' }).count(), 0, 'one at a time');
     await stage.check('replace-notice', NARROW);
 
     joins({ ...newcomer, engine: null, alive: false, behind: null });
-    await page.getByText('gw-4 has joined and has not started yet').waitFor();
+    await page.getByText('gw-4 has joined but is not running yet').waitFor();
     web.state.cluster = { ...three, members: [...three.members, { ...newcomer, behind: 1200 }] };
     await page.reload();
-    await page.getByRole('button', { name: 'Go on' }).click();
-    await dialog().getByText('gw-4 is catching up, 1200 events are left').waitFor();
+    await page.getByRole('button', { name: 'Continue' }).click();
+    await dialog().getByText('gw-4 is catching up: 1200 events remaining').waitFor();
     await stage.check('replace-behind', NARROW);
     web.state.cluster = { ...three, members: [...three.members, newcomer] };
     await told('gw-3 has been replaced');
@@ -89,9 +89,9 @@ describe('a replacement on the page of a cluster', () => {
     const from = web.state.commands.length;
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Replace gw-3' }).click();
-    await page.getByText('gw-4 is there, has the whole log').waitFor();
+    await page.getByText('gw-4 is online, has the full event log').waitFor();
     await begin('gw-3', 'an old machine');
-    await dialog().getByText('5 mails are left').waitFor();
+    await dialog().getByText('5 messages remaining').waitFor();
     await stage.check('replace-drain', NARROW);
     const { cluster, drain } = web.state;
     const givenUp = '5 mails are left, and nothing has moved for a minute';
@@ -100,7 +100,7 @@ describe('a replacement on the page of a cluster', () => {
     await stage.check('replace-given-up', NARROW);
     await stage.readableInDark('replace-given-up');
     await dialog().getByRole('button', { name: 'Try again' }).click();
-    await dialog().getByText('5 mails are left,').first().waitFor();
+    await dialog().getByText('5 messages remaining,').first().waitFor();
     await dialog().getByRole('button', { name: 'Close' }).last().click();
     web.state.drain = { ...drain, left: 0, handedOver: 5 };
     await told('gw-3 has been replaced');
@@ -113,10 +113,10 @@ describe('a replacement on the page of a cluster', () => {
     const from = web.state.commands.length;
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Replace witness-1' }).click();
-    await page.getByText('meanwhile one gateway votes').waitFor();
+    await page.getByText('in the meantime, one gateway votes').waitFor();
     await begin('witness-1', 'moved to Bremen');
-    await dialog().getByText('Waits for the new witness').waitFor();
-    await dialog().getByRole('button', { name: 'Make the token' }).click();
+    await dialog().getByText('Waiting for the new witness').waitFor();
+    await dialog().getByRole('button', { name: 'Create join token' }).click();
     await dialog().getByText('sealgate witness join 192.0.2.10:2528 SG1.').waitFor();
     await stage.check('replace-witness', NARROW);
     const again = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
@@ -134,11 +134,11 @@ describe('a replacement on the page of a cluster', () => {
     await page.getByRole('button', { name: 'Replace gw-3' }).click();
     await begin('gw-3', 'disk broken');
     await page.keyboard.press('Escape');
-    await page.getByRole('button', { name: 'Call it off' }).click();
-    await dialog().getByLabel('Why?').fill('it is back');
+    await page.getByRole('button', { name: 'Cancel replacement' }).click();
+    await dialog().getByLabel('Reason').fill('it is back');
     await stage.accessible('call off');
-    await dialog().getByRole('button', { name: 'Call it off' }).click();
-    await page.getByText('Nobody is being replaced any more').waitFor();
+    await dialog().getByRole('button', { name: 'Cancel replacement' }).click();
+    await page.getByText('Replacement cancelled').waitFor();
     assert.deepEqual(commands(-1), ['replacement ended: it is back']);
     await page.getByRole('button', { name: 'Replace gw-3' }).waitFor();
   });
@@ -147,11 +147,11 @@ describe('a replacement on the page of a cluster', () => {
     const making = 'a new generation is being made';
     web.state.cluster = { ...degraded['no-majority'], reason: making, progress: [making], mayCallOff: true };
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Call off the new generation' }).click();
-    await dialog().getByLabel('Why?').fill('they are back');
+    await page.getByRole('button', { name: 'Cancel recovery' }).click();
+    await dialog().getByLabel('Reason').fill('they are back');
     await stage.check('call-off', NARROW);
-    await dialog().getByRole('button', { name: 'Call off the new generation' }).click();
-    await page.getByText('this gateway waits for the majority again').last().waitFor();
+    await dialog().getByRole('button', { name: 'Cancel recovery' }).click();
+    await page.getByText('this gateway is waiting for a majority again').last().waitFor();
     assert.deepEqual(commands(-1), ['recovery called off: they are back']);
     web.state.cluster = pairWithWitness;
   });

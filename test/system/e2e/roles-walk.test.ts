@@ -60,7 +60,7 @@ describe('the pages in each role', () => {
         await navigate(page, path);
         if (new URL(page.url()).pathname !== path) continue; // A place of the menu that leads on.
         await page
-          .getByText('Your roles do not allow')
+          .getByText('You do not have permission')
           .first()
           .waitFor()
           .catch(() => assert.fail(path));

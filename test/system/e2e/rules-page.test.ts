@@ -24,45 +24,45 @@ describe('the page of the rules', () => {
 
   it('takes a change of the rules from the cards to what is in force', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Change the rules' }).click();
-    await page.getByRole('button', { name: 'Add a rule at the beginning' }).click();
-    await page.getByLabel('Name of the rule').fill('Confidential');
-    await page.getByRole('button', { name: 'Add a condition' }).click();
+    await page.getByRole('button', { name: 'Edit rules' }).click();
+    await page.getByRole('button', { name: 'Add rule at top' }).click();
+    await page.getByLabel('Rule name').fill('Confidential');
+    await page.getByRole('button', { name: 'Add condition' }).click();
     await page.getByLabel('Condition', { exact: true }).last().selectOption('subjectContains');
-    await page.getByRole('button', { name: 'Add an action' }).click();
+    await page.getByRole('button', { name: 'Add action' }).click();
     await accessible('rule editor');
     await shot('rule-editor');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText("'hold' must stand alone in its pass").first().waitFor();
-    await page.getByRole('button', { name: 'Remove this action' }).last().click();
+    await page.getByRole('button', { name: 'Remove action' }).last().click();
     await page.getByText('Source (YAML)').click();
     await page.getByLabel('Source (YAML)').last().waitFor();
     await accessible('rule source');
     await shot('rule-source');
     await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText('There is a draft that is not in force').waitFor();
-    await page.getByRole('tab', { name: 'Difference' }).click();
+    await page.getByText('There is an unpublished draft').waitFor();
+    await page.getByRole('tab', { name: 'Changes' }).click();
     await page.getByText('name: Confidential').waitFor();
     await page.getByRole('button', { name: 'Compare' }).click();
-    await page.getByText('3 would leave in clear').waitFor();
+    await page.getByText('3 would be sent unencrypted').waitFor();
     await page.getByText('The header field x-project was not recorded').waitFor();
     await accessible('difference');
     await shot('rule-difference');
     await page.getByRole('button', { name: 'Publish', exact: true }).click();
-    await page.getByLabel('Why?').fill('the board asked for it');
+    await page.getByLabel('Reason').fill('the board asked for it');
     await accessible('publish');
     await shot('rule-publish');
     await page.getByRole('dialog').getByRole('button', { name: 'Publish' }).click();
-    await page.getByText('There is a draft that is not in force').waitFor({ state: 'detached' });
+    await page.getByText('There is an unpublished draft').waitFor({ state: 'detached' });
     assert.equal(web.state.published.rules[0]?.name, 'Confidential');
     assert.equal(web.state.commands.at(-1)?.by.reason, 'the board asked for it');
-    await page.getByRole('tab', { name: 'Try a mail' }).click();
+    await page.getByRole('tab', { name: 'Test a message' }).click();
     await page.getByLabel('Recipients').fill('petra@partner.example');
     await page.getByLabel('Time of arrival').fill('2026-12-24T18:00');
-    await page.getByRole('button', { name: 'What would happen?' }).click();
+    await page.getByRole('button', { name: 'Run test' }).click();
     await page.getByText('Encrypted and signed with S/MIME').waitFor();
     await page.getByText('Found: outgoing').last().waitFor();
-    await page.getByText('Header that others on its way can read').click();
+    await page.getByText('Headers visible in transit').click();
     await page.getByText('Subject: [...]').waitFor();
     await accessible('dry run');
     await shot('dry-run');
@@ -70,25 +70,25 @@ describe('the page of the rules', () => {
 
   it('keeps lists, days and words for commands, and offers them to conditions', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Change the rules' }).click();
+    await page.getByRole('button', { name: 'Edit rules' }).click();
     await page.getByLabel('New list').fill('board');
     await page
       .locator('form', { has: page.getByLabel('New list') })
       .getByRole('button')
       .click();
-    await page.getByLabel('Entries of the list board', { exact: true }).fill('ceo@example.org\n/(/\n');
-    await page.getByLabel('New name').fill('holidays');
+    await page.getByLabel('Entries in list board', { exact: true }).fill('ceo@example.org\n/(/\n');
+    await page.getByLabel('New date list').fill('holidays');
     await page
-      .locator('form', { has: page.getByLabel('New name') })
+      .locator('form', { has: page.getByLabel('New date list') })
       .getByRole('button')
       .click();
-    await page.getByLabel('The days holidays', { exact: true }).fill('12-25\n2026-12-24 to 2027-01-06');
-    await page.getByLabel('What senders write for send_keys', { exact: true }).fill('send_keys, schlüssel');
-    await page.getByRole('button', { name: 'Add a rule at the beginning' }).click();
-    await page.getByLabel('Name of the rule').fill('The board on holidays');
+    await page.getByLabel('Dates in holidays', { exact: true }).fill('12-25\n2026-12-24 to 2027-01-06');
+    await page.getByLabel('Keywords for send_keys', { exact: true }).fill('send_keys, schlüssel');
+    await page.getByRole('button', { name: 'Add rule at top' }).click();
+    await page.getByLabel('Rule name').fill('The board on holidays');
     await page.getByLabel('Condition', { exact: true }).last().selectOption('time');
-    await page.getByLabel('Days by name').selectOption('holidays');
-    await page.getByRole('button', { name: 'Add a condition' }).click();
+    await page.getByLabel('Date lists').selectOption('holidays');
+    await page.getByRole('button', { name: 'Add condition' }).click();
     await page.getByLabel('Condition', { exact: true }).last().selectOption('sender');
     await page.locator('input[aria-label="Addresses or domains"]').last().click();
     await page.getByRole('option', { name: 'list:board' }).click();
@@ -96,9 +96,9 @@ describe('the page of the rules', () => {
     await shot('rule-names');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('/(/: not a regular expression').first().waitFor();
-    await page.getByLabel('Entries of the list board', { exact: true }).fill('ceo@example.org');
+    await page.getByLabel('Entries in list board', { exact: true }).fill('ceo@example.org');
     await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText('There is a draft that is not in force').waitFor();
+    await page.getByText('There is an unpublished draft').waitFor();
     const { draft } = web.state;
     assert.deepEqual(draft?.lists, { board: ['ceo@example.org'] });
     assert.deepEqual(draft?.days, { holidays: ['12-25', '2026-12-24 to 2027-01-06'] });
@@ -107,18 +107,18 @@ describe('the page of the rules', () => {
     await shot('rule-names-saved');
     await page.getByRole('button', { name: 'Discard' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Discard' }).click();
-    await page.getByText('There is a draft that is not in force').waitFor({ state: 'detached' });
+    await page.getByText('There is an unpublished draft').waitFor({ state: 'detached' });
   });
 
   it('tries a message file, and says what is wrong with another one', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('tab', { name: 'Try a mail' }).click();
+    await page.getByRole('tab', { name: 'Test a message' }).click();
     const choose = page.locator('input[type=file]');
-    const tryIt = page.getByRole('button', { name: 'What would happen?' });
+    const tryIt = page.getByRole('button', { name: 'Run test' });
     await choose.setInputFiles({ name: 'notes.eml', mimeType: '', buffer: Buffer.from('just notes') });
     await tryIt.click();
-    await page.getByText('This is no message file').waitFor();
-    await page.getByRole('button', { name: 'Without the file' }).click();
+    await page.getByText('This is not a message file').waitFor();
+    await page.getByRole('button', { name: 'Remove file' }).click();
     // Made in the page: handing it so many octets takes many seconds.
     await choose.waitFor({ state: 'attached' });
     await page.evaluate(`{
@@ -130,7 +130,7 @@ describe('the page of the rules', () => {
     }`);
     await tryIt.click();
     await page.getByText('larger than 10 MB').waitFor();
-    await page.getByRole('button', { name: 'Without the file' }).click();
+    await page.getByRole('button', { name: 'Remove file' }).click();
     const mail = Buffer.from('From: alice@example.org\nTo: petra@partner.example\n\nhello');
     await choose.setInputFiles({ name: 'offer.eml', mimeType: 'message/rfc822', buffer: mail });
     await tryIt.click();
@@ -141,7 +141,7 @@ describe('the page of the rules', () => {
 
   it('reads senders as they are typed, and says before the publication which mail has no rule', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Change the rules' }).click();
+    await page.getByRole('button', { name: 'Edit rules' }).click();
     await page.getByRole('button', { name: 'Remove “Incoming”' }).click();
     await page.getByRole('button', { name: 'Edit “Confidential”' }).click();
     await page.getByLabel('Condition', { exact: true }).last().selectOption('sender');
@@ -149,7 +149,7 @@ describe('the page of the rules', () => {
     await senders.fill('a@example.org, b@example.org');
     await senders.press('Enter');
     await senders.fill('Doe, Jo <jo@example.org>');
-    await page.getByLabel('Name of the rule').fill('Salaries');
+    await page.getByLabel('Rule name').fill('Salaries');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is no rule for incoming mail').waitFor();
     const all = web.state.draft?.rules[0]?.when;
@@ -163,14 +163,14 @@ describe('the page of the rules', () => {
 
   it('offers the exception for meeting requests, with its reason, until a rule asks for them', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Go on with the draft' }).click();
-    const reason = page.getByText('cannot accept a meeting request that is signed or encrypted');
+    await page.getByRole('button', { name: 'Continue editing' }).click();
+    const reason = page.getByText('no response buttons for a signed or encrypted meeting request');
     await reason.waitFor();
     await accessible('meeting requests');
     await page.getByRole('button', { name: 'Add this exception' }).click();
     await reason.waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText('There is a draft that is not in force').waitFor();
+    await page.getByText('There is an unpublished draft').waitFor();
     assert.deepEqual(web.state.draft?.rules[0]?.when, {
       all: [{ direction: 'outgoing' }, { isCalendar: true }],
     });
@@ -179,18 +179,18 @@ describe('the page of the rules', () => {
   it('chooses a time for the draft, calls it off, and goes back to the rules before', async () => {
     const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
     const from = `${new Date().getFullYear() + 1}-06-15T12:00`;
-    await press('Choose a time');
-    await page.getByLabel('In force from').fill(from);
-    await stage.confirm('Choose a time');
+    await press('Schedule');
+    await page.getByLabel('Publish at').fill(from);
+    await stage.confirm('Schedule');
     assert.equal(web.state.commands.at(-1)?.name, `schedule ${await page.evaluate(`Date.parse('${from}')`)}`);
-    await page.getByText('This draft comes into force on').waitFor();
+    await page.getByText('This draft will be published on').waitFor();
     await shot('rule-scheduled');
-    await press('Call off the time');
-    await stage.confirm('Call off the time');
+    await press('Unschedule');
+    await stage.confirm('Unschedule');
     assert.equal(web.state.commands.at(-1)?.name, 'schedule null');
-    await press('Back to the rules before');
+    await press('Roll back');
     await page.getByRole('dialog').getByText('name: Confidential').waitFor();
-    await stage.confirm('Back to the rules before');
+    await stage.confirm('Roll back');
     assert.notEqual(web.state.published.rules[0]?.name, 'Confidential');
   });
 

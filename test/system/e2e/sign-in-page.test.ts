@@ -23,7 +23,7 @@ describe('signing in on the page', () => {
     return totpCode(secret, Math.floor(stage.web.state.signIn.nowMs() / 30_000));
   };
   async function withReason(action: string): Promise<void> {
-    await page.getByLabel('Why?').fill('asked for by the audit');
+    await page.getByLabel('Reason').fill('asked for by the audit');
     await page.getByRole('dialog').getByRole('button', { name: action }).click();
   }
 
@@ -46,42 +46,42 @@ describe('signing in on the page', () => {
 
   it('has an app set up before anything else once a second factor is demanded', async () => {
     await page.goto(`${stage.web.url}/operators/sign-in`);
-    await page.getByRole('switch', { name: 'Demand a second factor' }).click();
-    await page.getByRole('switch', { name: 'Ask again' }).click();
-    await press('Put in force');
-    await withReason('Put in force');
-    await press('Add an authenticator app');
+    await page.getByRole('switch', { name: 'Require two-factor authentication' }).click();
+    await page.getByRole('switch', { name: 'Require reauthentication' }).click();
+    await press('Save');
+    await withReason('Save');
+    await press('Add authenticator app');
     secret = (await page.getByRole('dialog').locator('code').textContent()) ?? '';
     await stage.check('sign-in-app');
-    await page.getByLabel('The code that the app shows').fill(nextCode());
+    await page.getByLabel('Code from the app').fill(nextCode());
     await press('Set up');
     await page.getByText(/^([0-9a-z]{4}[-\s]?){32}$/).waitFor();
-    await press('I have stored this');
+    await press('I have saved this');
     await page.getByText('Recovery codes: 8').waitFor();
   });
 
   it('asks before the dangerous, and then goes on by itself', async () => {
     stage.web.advance(RECENT_MS + 1);
-    await press('Make the account');
-    await withReason('Make the account');
-    const dialog = page.getByRole('dialog', { name: 'Confirm that it is you' });
+    await press('Create account');
+    await withReason('Create account');
+    const dialog = page.getByRole('dialog', { name: 'Confirm your identity' });
     await dialog.locator('input:focus').press('Escape'); // Closes this one only: the reason below it stays.
-    await page.locator('[role=dialog] button:focus', { hasText: 'Make the account' }).waitFor();
-    assert.equal(await page.getByLabel('Why?').inputValue(), 'asked for by the audit');
+    await page.locator('[role=dialog] button:focus', { hasText: 'Create account' }).waitFor();
+    assert.equal(await page.getByLabel('Reason').inputValue(), 'asked for by the audit');
     await page.keyboard.press('Enter');
     await dialog.locator('input[type=password]').fill(PASSWORD);
     await page.keyboard.press('Enter');
     await dialog.getByLabel('Code').fill(nextCode());
     await stage.shot('sign-in-confirm');
     await page.keyboard.press('Enter');
-    await page.getByText('Put it into a sealed envelope').waitFor();
-    await press('I have stored this');
+    await page.getByText('Keep it in a sealed envelope').waitFor();
+    await press('I have saved this');
   });
 
   it('makes a passkey, which signs in alone and as the second step', async () => {
     await page.getByRole('link', { name: 'admin', exact: true }).click();
-    await press('Add a passkey');
-    await page.getByLabel('A name for it').fill('Laptop');
+    await press('Add passkey');
+    await page.getByLabel('Passkey name').fill('Laptop');
     await press('Set up');
     await page.getByRole('button', { name: 'Laptop: Remove' }).waitFor();
     await stage.check('sign-in-account');
@@ -102,15 +102,15 @@ describe('signing in on the page', () => {
   it('signs in at an identity provider on another site, and confirms there in another tab', async () => {
     provider.people.set('u-7', { preferred_username: 'nora', groups: ['it'] });
     await page.goto(`${stage.web.url}/operators/sign-in`);
-    await press('Add a provider');
+    await press('Add provider');
     const typed = { Name: 'Staff', Issuer: provider.issuer, 'Client ID': CLIENT.clientId };
     for (const [label, text] of Object.entries(typed)) await page.getByLabel(label).fill(text);
     await page.locator('input[type=password]').fill(CLIENT.secret);
-    await page.getByLabel('Claim that gives the roles').fill('groups');
-    await page.getByLabel('gives the role', { exact: true }).selectOption('administrator');
-    await page.getByLabel('Value of the claim').first().fill('it');
+    await page.getByLabel('Roles claim').fill('groups');
+    await page.getByLabel('maps to role', { exact: true }).selectOption('administrator');
+    await page.getByLabel('Claim value').first().fill('it');
     await stage.shot('sign-in-provider');
-    await withReason('Check and save');
+    await withReason('Test and save');
     await page.getByText('groups = it: Administrator').waitFor();
     await stage.check('sign-in-settings');
     await press('Sign out');
@@ -121,8 +121,8 @@ describe('signing in on the page', () => {
     await page.keyboard.press('Enter');
     await page.getByText(/nora · .* · identity provider/).waitFor();
 
-    await press('admin: Remove a factor');
-    await withReason('Remove a factor');
+    await press('admin: Remove 2FA method');
+    await withReason('Remove 2FA method');
     const opened = page.context().waitForEvent('page');
     await page.getByRole('link', { name: 'Confirm in a new tab' }).click();
     const tab = await opened;

@@ -20,16 +20,16 @@ const EXAMPLES: Readonly<Record<string, string>> = {
 
 /** Text that shows that the page has its data. */
 const SHOWS: Readonly<Record<string, string>> = {
-  '/': 'All is well',
+  '/': 'All systems operational',
   '/mails': 'petra@partner.example',
-  '/mails/held': 'Held by the rule “Boss reads it”',
+  '/mails/held': 'Quarantined by rule “Boss reads it”',
   '/mails/$spoolId': 'Greylisted',
   '/approvals': 'Anna has a new laptop',
   '/certificates': 'petra@partner.example',
   '/certificates/$technology/$fingerprint': 'Partner Mail CA',
   '/certificates/authorities': 'd4d4 d4d4',
-  '/certificates/ending': 'Put a new file in its place',
-  '/certificates/import': '1234 files are through',
+  '/certificates/ending': 'replace the file on disk',
+  '/certificates/import': '1234 files processed',
   '/mail-flow/cloud': 'Exchange Online (Microsoft 365) · example.org',
   '/mail-flow/devices': 'Update its firmware',
   '/mail-flow/dkim': 'sealgate2-ed._domainkey.example.org',
@@ -37,13 +37,13 @@ const SHOWS: Readonly<Record<string, string>> = {
   '/mail-flow/queue': 'By domain',
   '/people': 'anna@example.org',
   '/rules': 'Outgoing',
-  '/pdf': 'Passwords in force',
-  '/webmail': 'Mails in mailboxes',
+  '/pdf': 'Active passwords',
+  '/webmail': 'Stored messages',
   '/log': 'Rules published',
-  '/cluster': 'flows on every gateway',
+  '/cluster': 'flowing on all gateways',
   '/operators': 'Administrator',
   '/mailbox': 'Our offer',
-  '/password': 'All your other sessions',
+  '/password': 'ends all your other sessions',
 };
 
 /** What a narrow window can break: a region starts to scroll, a label is hidden. */

@@ -25,7 +25,7 @@ describe('the pages about the machine', () => {
     page.getByRole('button', { name, exact: true }).last().click();
 
   async function confirm(action: string): Promise<void> {
-    await page.getByLabel('Why?').fill('planned work');
+    await page.getByLabel('Reason').fill('planned work');
     await page.getByRole('dialog').getByRole('button', { name: action, exact: true }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   }
@@ -42,23 +42,23 @@ describe('the pages about the machine', () => {
       buffer: Buffer.from(name),
     }));
     await page.locator('input[type=file]').setInputFiles(files);
-    await confirm('Use it');
+    await confirm('Install');
     assert.equal(lastCommand(), 'machine receive upload 2');
-    await press('Order by ACME');
-    await page.getByLabel('I agree to the terms').check();
+    await press('Order via ACME');
+    await page.getByLabel('I agree to this CA’s terms').check();
     await stage.shot('acme');
     await confirm('Order');
-    await page.getByText('It is being ordered').waitFor();
+    await page.getByText('Ordering from').waitFor();
     assert.equal(lastCommand(), 'machine receive order gateway.example.org');
     await stage.check('tls certificates');
     await stage.readableInDark('tls certificates');
   });
 
   it('drains a gateway, shows what is left, and restarts a process', async () => {
-    await page.getByRole('link', { name: 'Machines' }).click();
+    await page.getByRole('link', { name: 'Gateways' }).click();
     await press('Drain');
     await confirm('Drain');
-    await page.getByText('4 mails are still under way').waitFor();
+    await page.getByText('4 messages still in progress').waitFor();
     await press('Restart: send');
     await confirm('Restart');
     assert.equal(lastCommand(), 'machine gateway-1 restart send');
@@ -71,9 +71,9 @@ describe('the pages about the machine', () => {
 
   it('tries a change of the network, which is still to be kept after a reload', async () => {
     await page.getByRole('link', { name: 'Network', exact: true }).click();
-    await press('Change: lan0');
+    await press('Edit: lan0');
     await page.getByLabel('Routes').fill('default via 192.0.2.254\n10.0.0.0/8 via 192.0.2.2');
-    await confirm('Try it');
+    await confirm('Apply');
     const routes = [
       { to: 'default', via: '192.0.2.254' },
       { to: '10.0.0.0/8', via: '192.0.2.2' },
@@ -84,7 +84,7 @@ describe('the pages about the machine', () => {
     await page.getByText('The change is in effect').waitFor();
     await stage.check('network');
     await stage.readableInDark('network');
-    await press('Keep the change');
-    await page.getByText('The last change was kept').waitFor();
+    await press('Keep change');
+    await page.getByText('The last change was confirmed').waitFor();
   });
 });

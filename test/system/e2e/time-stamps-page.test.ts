@@ -22,28 +22,28 @@ describe('the page of time stamps', () => {
 
   it('tries the servers, and says what is wrong', async () => {
     await page.goto(`${web.url}/certificates`);
-    await page.getByRole('link', { name: 'Time stamps' }).click();
-    const tries = page.getByRole('button', { name: 'Try', exact: true });
+    await page.getByRole('link', { name: 'Timestamps' }).click();
+    const tries = page.getByRole('button', { name: 'Test', exact: true });
     await tries.first().click();
-    await page.getByText('by CN=Time Server 3').waitFor();
+    await page.getByText('from CN=Time Server 3').waitFor();
     await tries.nth(1).click();
-    await page.getByText('No time stamp: connect ECONNREFUSED').waitFor();
+    await page.getByText('No timestamp: connect ECONNREFUSED').waitFor();
     await stage.check('time stamps');
     await stage.readableInDark('time stamps');
   });
 
   it('adds a server with a reason, and removes it', async () => {
-    await page.getByRole('button', { name: 'Add a server' }).click();
-    await page.getByLabel('Address').fill('https://third.example/tsa');
-    await page.getByLabel('User name').fill('us');
+    await page.getByRole('button', { name: 'Add server' }).click();
+    await page.getByLabel('URL').fill('https://third.example/tsa');
+    await page.getByLabel('Username').fill('us');
     await page.getByLabel('Password', { exact: true }).fill('secret');
-    await page.getByLabel('Why?').fill('contract 7');
+    await page.getByLabel('Reason').fill('contract 7');
     await stage.accessible('time stamp server');
     await stage.shot('time stamp server');
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByText('https://third.example/tsa').waitFor();
     await page.getByRole('button', { name: 'Remove' }).last().click();
-    await page.getByLabel('Why?').fill('contract ended');
+    await page.getByLabel('Reason').fill('contract ended');
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
     await page.getByText('https://third.example/tsa', { exact: true }).waitFor({ state: 'detached' });
     assert.deepEqual(
@@ -54,12 +54,12 @@ describe('the page of time stamps', () => {
 
   it('is asked for by a rule', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Change the rules' }).click();
+    await page.getByRole('button', { name: 'Edit rules' }).click();
     await page.getByRole('button', { name: 'Edit “Outgoing”' }).click();
-    await page.getByLabel('Time stamp of the signature').selectOption('required');
+    await page.getByLabel('Signature timestamp').selectOption('required');
     await stage.shot('time stamp rule');
     await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText('always with a time stamp').first().waitFor();
+    await page.getByText('always with a timestamp').first().waitFor();
     const sign = web.state.draft?.rules.flatMap((rule) => rule.passes[0]?.actions[0] ?? []);
     assert.ok(sign?.some((action) => action.do === 'sign' && action.timeStamp === 'required'));
   });

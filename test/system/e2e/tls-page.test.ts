@@ -13,13 +13,13 @@ describe('the page of TLS to other domains', () => {
   it('shows what has failed, and looks at a domain', async () => {
     const { page } = stage;
     await page.getByRole('link', { name: 'Mail flow' }).click();
-    await page.getByRole('link', { name: 'TLS to others' }).click();
+    await page.getByRole('link', { name: 'Outbound TLS' }).click();
     await page.getByText('The certificate has expired').waitFor();
     await page.getByText('Reported by Google Inc., Microsoft Corporation').waitFor();
     await page.getByLabel('Domain or address').fill('partner.example');
     await page.getByRole('button', { name: 'Check', exact: true }).click();
     await page.getByText('mx1.partner.example').waitFor();
-    await page.getByText('Encrypted, and only to the right server (DANE)').waitFor();
+    await page.getByText('Encrypted, server verified (DANE)').waitFor();
     await stage.check('tls');
     await stage.readableInDark('tls');
   });

@@ -14,16 +14,16 @@ it('makes a token with a chosen scope, shows it once, and revokes it', async () 
   const { page, web } = stage;
   await page.goto(`${web.url}/operators`);
   await page.getByRole('link', { name: 'API tokens' }).click();
-  await page.getByRole('button', { name: 'Make a token' }).click();
+  await page.getByRole('button', { name: 'Create token' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByRole('textbox', { name: 'Name' }).fill('hr');
-  await dialog.getByLabel('Chosen topics or procedures').check();
+  await dialog.getByLabel('Selected topics or procedures').check();
   await dialog.getByLabel('Topics and procedures').fill('people:read');
   await page.keyboard.press('Enter');
   await dialog.getByLabel('Valid for (days)').fill('30');
   await stage.accessible('new token');
   await stage.shot('new token');
-  await dialog.getByRole('button', { name: 'Make a token' }).click();
+  await dialog.getByRole('button', { name: 'Create token' }).click();
   await dialog.getByText(/^sgt_/).waitFor();
   await page.keyboard.press('Escape');
   await page.getByText(/^sgt_/).waitFor({ state: 'detached' });
@@ -31,10 +31,10 @@ it('makes a token with a chosen scope, shows it once, and revokes it', async () 
   await stage.check('tokens');
 
   await page.getByRole('button', { name: 'Revoke: hr-' }).click();
-  await page.getByLabel('Why?').fill('not needed');
+  await page.getByLabel('Reason').fill('not needed');
   await dialog.getByRole('button', { name: 'Revoke' }).click();
   await page.getByText('revoked', { exact: true }).waitFor();
-  const address = await page.getByRole('link', { name: 'Save the OpenAPI file' }).getAttribute('href');
+  const address = await page.getByRole('link', { name: 'Download OpenAPI spec' }).getAttribute('href');
   const described = await page.evaluate(async (url) => (await fetch(url)).text(), address ?? '');
   assert.equal(JSON.parse(described).openapi, '3.1.0');
   assert.deepEqual(stage.complaints, []);

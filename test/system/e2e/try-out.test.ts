@@ -70,15 +70,15 @@ describe('the first minute', () => {
     await page.locator('input[autocomplete=username]').fill('admin');
     await page.locator('input[autocomplete=current-password]').fill(password);
     await page.getByRole('button', { name: 'Sign in' }).click();
-    await page.getByRole('link', { name: 'Mailbox', exact: true }).click();
+    await page.getByRole('link', { name: 'Demo mailbox', exact: true }).click();
     await page.getByText('Nothing sent yet').waitFor();
   });
 
   it('shows the sample as it left, closed, and as the partner reads it', async () => {
     await page.getByRole('button', { name: 'Send with S/MIME' }).click();
     await row('S/MIME, encrypted').click();
-    await page.getByText('As the partner reads it').waitFor();
-    await page.getByText('Was encrypted, and has been opened').waitFor();
+    await page.getByText('External user’s view').waitFor();
+    await page.getByText('Arrived encrypted and was decrypted').waitFor();
     await page.getByText('The signature is valid').waitFor();
     await page.getByText('Signed by alice@example.org').waitFor();
     await page.getByText(SECRET).waitFor();
@@ -89,9 +89,9 @@ describe('the first minute', () => {
   });
 
   it('takes an encrypted answer in, opened and judged', async () => {
-    await page.getByRole('button', { name: 'Answer encrypted' }).click();
-    await row('Re: Laboratory results').getByText('opened and checked').click();
-    await page.getByText('What the gateway tells the reader').waitFor();
+    await page.getByRole('button', { name: 'Send encrypted reply' }).click();
+    await row('Re: Laboratory results').getByText('decrypted and verified').click();
+    await page.getByText('Status shown to the recipient').waitFor();
     await page.getByRole('status').getByText('Valid signature of the sender: bob@partner.example').waitFor();
     const text = await source();
     assert.match(text, /This answer is signed and encrypted, too/);
@@ -105,7 +105,7 @@ describe('the first minute', () => {
     await page.getByText('Signed by alice@example.org').waitFor();
     await page.getByText(SECRET).waitFor();
     assert.ok(!(await source()).includes(SECRET));
-    await page.getByRole('button', { name: 'Answer encrypted' }).click();
+    await page.getByRole('button', { name: 'Send encrypted reply' }).click();
     await row(/bob\+pgp@partner\.example → alice/).click();
     await page
       .getByRole('status')
@@ -123,12 +123,12 @@ describe('the first minute', () => {
       mail,
     });
     await row('carol@example.org').first().click();
-    await page.getByText('As the recipient reads it').waitFor();
+    await page.getByText('Recipient’s view').waitFor();
     assert.ok(!(await source()).includes('secret plans'), 'nothing left in clear');
   });
 
   it('tells the way of each mail', async () => {
-    await page.getByRole('link', { name: 'Mails', exact: true }).click();
+    await page.getByRole('link', { name: 'Message tracking', exact: true }).click();
     await page.getByText('bob@partner.example').first().waitFor();
     await shot('try-out-mails');
     await page.locator('a[href^="/mails/"]').filter({ hasText: 'bob@partner.example' }).last().click();

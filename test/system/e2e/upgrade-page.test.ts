@@ -23,17 +23,17 @@ describe('an upgrade on the page of a cluster', () => {
     const { page, web } = stage;
     const from = web.state.commands.length;
     await page.goto(`${web.url}/cluster`);
-    await shows('Version 0.1.0 runs on gw-2, gw-1.');
+    await shows('Version 0.1.0 is running on gw-2, gw-1.');
     await press('Upgrade');
-    await shows('gw-2 gives its mails to the others. It installs 0.2.0 and restarts.');
-    await shows('The witness witness is upgraded by hand');
+    await shows('gw-2 hands over its messages to the other gateways. It installs 0.2.0 and restarts.');
+    await shows('Upgrade the witness witness manually');
     await stage.check('upgrade-plan', NARROW);
     await page.getByRole('textbox', { name: 'New version' }).fill('0.3.0');
-    await page.getByLabel('Why?').fill('too new');
+    await page.getByLabel('Reason').fill('too new');
     await shows('0.3.0 is not on offer on gw-2');
-    assert.ok(await page.getByRole('button', { name: 'Begin the upgrade' }).isDisabled());
+    assert.ok(await page.getByRole('button', { name: 'Start upgrade' }).isDisabled());
     await page.getByRole('textbox', { name: 'New version' }).fill('0.2.0');
-    await stage.confirm('Begin the upgrade');
+    await stage.confirm('Start upgrade');
     becomes({ done: 1, step: 'install', byHand: true });
     await shows('Install version 0.2.0 on gw-1 now');
     await stage.check('upgrade-by-hand', NARROW);
@@ -42,15 +42,15 @@ describe('an upgrade on the page of a cluster', () => {
       step: 'drain',
       detail: '3 mails are left, and nothing has moved for a minute',
     });
-    await shows('has stopped at gw-1, in the step “Draining”');
+    await shows('stopped on gw-1 at step “Draining”');
     await stage.check('upgrade-stopped', NARROW);
     await stage.readableInDark('upgrade-stopped');
-    await press('Go on with the upgrade');
-    await page.getByLabel('Do not hand over mails').check();
-    await stage.confirm('Go on with the upgrade');
-    await press('Call off the upgrade');
-    await stage.confirm('Call off the upgrade');
-    await shows('The upgrade to 0.2.0 was called off.');
+    await press('Resume upgrade');
+    await page.getByLabel('Do not drain').check();
+    await stage.confirm('Resume upgrade');
+    await press('Cancel upgrade');
+    await stage.confirm('Cancel upgrade');
+    await shows('The upgrade to 0.2.0 was cancelled.');
     assert.deepEqual(
       web.state.commands.slice(from).map(({ name }) => name),
       ['upgrade to 0.2.0', 'upgrade goes on without drain', 'upgrade called off'],

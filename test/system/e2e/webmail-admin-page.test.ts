@@ -34,9 +34,9 @@ describe('the page of webmail', () => {
   it('shows accounts, servers and settings', async () => {
     await page.goto(`${web.url}/webmail`);
     for (const [tab, shows] of [
-      ['Accounts', 'waits for the first sign-in'],
-      ['Servers', 'answers, all is well'],
-      ['Settings', 'Address for partners'],
+      ['Accounts', 'awaiting first sign-in'],
+      ['Servers', 'healthy'],
+      ['Settings', 'Public URL'],
     ] as const) {
       await page.getByRole('tab', { name: tab }).click();
       await page.getByText(shows).last().waitFor();
@@ -47,17 +47,17 @@ describe('the page of webmail', () => {
     await page.goto(`${web.url}/webmail`);
     await page.getByRole('button', { name: 'Actions for maria@client.example' }).focus();
     await page.keyboard.press('Enter');
-    await page.getByRole('menuitem', { name: 'Make a new password' }).waitFor();
+    await page.getByRole('menuitem', { name: 'Reset password' }).waitFor();
     await page.keyboard.press('ArrowDown');
     await page.keyboard.press('Enter');
-    const dialog = page.getByRole('dialog', { name: 'Make a new password' });
-    await dialog.getByLabel('Why?').waitFor();
+    const dialog = page.getByRole('dialog', { name: 'Reset password' });
+    await dialog.getByLabel('Reason').waitFor();
     await stage.accessible('a new password');
     await page.keyboard.type('she has lost it, called back');
     await page.keyboard.press('Tab');
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
-    const shown = page.getByRole('dialog', { name: 'New password of maria@client.example' });
+    const shown = page.getByRole('dialog', { name: 'New password for maria@client.example' });
     await shown.getByText('k7qm-2xwd-9hta-0vbe').waitFor();
     await stage.accessible('the new password');
     assert.deepEqual(lastCommand(), {
@@ -71,16 +71,16 @@ describe('the page of webmail', () => {
 
   it('tells what happened to an account, and closes it', async () => {
     await page.getByRole('button', { name: 'Actions for petra@partner.example' }).click();
-    await page.getByRole('menuitem', { name: 'What happened' }).click();
-    await page.getByText('New first password for a webmail account').waitFor();
+    await page.getByRole('menuitem', { name: 'History' }).click();
+    await page.getByText('Webmail password reset').waitFor();
     await stage.accessible('history of an account');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Actions for petra@partner.example' }).click();
-    await page.getByRole('menuitem', { name: 'Close the account' }).click();
-    const dialog = page.getByRole('dialog', { name: 'Close the account' });
-    await dialog.getByLabel('Why?').fill('client has left');
-    await dialog.getByRole('button', { name: 'Close the account' }).click();
-    await page.getByText('The account of petra@partner.example is closed').waitFor();
+    await page.getByRole('menuitem', { name: 'Close account' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Close account' });
+    await dialog.getByLabel('Reason').fill('client has left');
+    await dialog.getByRole('button', { name: 'Close account' }).click();
+    await page.getByText('Account petra@partner.example closed').waitFor();
     assert.deepEqual(lastCommand(), {
       name: 'close webmail petra@partner.example',
       reason: 'client has left',
@@ -90,8 +90,8 @@ describe('the page of webmail', () => {
   it('says that one server is too few, and adds another by its token', async () => {
     await page.getByRole('tab', { name: 'Servers' }).click();
     await page.getByText('There is only one server').waitFor();
-    await page.getByRole('button', { name: 'Add a server' }).click();
-    const dialog = page.getByRole('dialog', { name: 'Add a server' });
+    await page.getByRole('button', { name: 'Add server' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Add server' });
     await dialog.getByText('hostname: mail.example.org').waitFor();
     await stage.accessible('add a webmail server');
     await page.setViewportSize(PHONE);
@@ -101,38 +101,38 @@ describe('the page of webmail', () => {
     await stage.shot('webmail-add-phone');
     await page.setViewportSize(DESK);
     await stage.shot('webmail-add');
-    await dialog.getByLabel('Token of the server').fill('SGW1.abc');
-    await dialog.getByRole('button', { name: 'Add a server' }).click();
-    await page.getByText('dmz-2 is added').waitFor();
+    await dialog.getByLabel('Server token').fill('SGW1.abc');
+    await dialog.getByRole('button', { name: 'Add server' }).click();
+    await page.getByText('dmz-2 added').waitFor();
     await page.getByText('There is only one server').waitFor({ state: 'hidden' });
     await page.getByRole('button', { name: 'Remove dmz-2' }).click();
     const leaving = page.getByRole('dialog', { name: 'Remove' });
-    await leaving.getByLabel('Why?').fill('a new machine');
+    await leaving.getByLabel('Reason').fill('a new machine');
     await leaving.getByRole('button', { name: 'Remove' }).click();
-    await page.getByText('dmz-2 is removed').waitFor();
+    await page.getByText('dmz-2 removed').waitFor();
     assert.deepEqual(lastCommand(), { name: 'remove webmail server dmz-2', reason: 'a new machine' });
   });
 
   it('leads to the mails of a partner', async () => {
     await page.getByRole('tab', { name: 'Accounts' }).click();
     await page.getByRole('button', { name: 'Actions for maria@client.example' }).click();
-    await page.getByRole('menuitem', { name: 'Mails to this partner' }).click();
+    await page.getByRole('menuitem', { name: 'Messages to this user' }).click();
     await page.waitForURL(/\/mails\?(?=.*to=maria%40client\.example)(?=.*left=webmail)/);
     await page.goBack();
   });
 
   it('changes the settings after a reason', async () => {
     await page.getByRole('tab', { name: 'Settings' }).click();
-    const days = page.getByLabel('Mails stay (days)');
+    const days = page.getByLabel('Keep messages for (days)');
     await days.click();
     await page.keyboard.press('End');
     for (const key of ['Backspace', 'Backspace', '3', '0']) await page.keyboard.press(key);
     assert.equal(await days.inputValue(), '30');
-    await page.getByRole('button', { name: 'Put in force' }).click();
-    const dialog = page.getByRole('dialog', { name: 'Put in force' });
-    await dialog.getByLabel('Why?').fill('data protection');
-    await dialog.getByRole('button', { name: 'Put in force' }).click();
-    await page.getByText('The settings are in force').waitFor();
+    await page.getByRole('button', { name: 'Save' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Save' });
+    await dialog.getByLabel('Reason').fill('data protection');
+    await dialog.getByRole('button', { name: 'Save' }).click();
+    await page.getByText('Settings saved').waitFor();
     assert.equal(lastCommand().name, 'set webmail policy');
   });
 
@@ -172,22 +172,22 @@ describe('the page of webmail', () => {
       recipient: PETRA,
     });
     await page.goto(`${web.url}/mails/${READ_ID}`);
-    await page.getByText(`Put into the mailbox of ${PETRA} in webmail`).waitFor();
+    await page.getByText(`Delivered to the webmail mailbox of ${PETRA}`).waitFor();
     await page.getByText('read in webmail').waitFor();
-    assert.equal(await page.getByRole('button', { name: 'Take back' }).count(), 0);
+    assert.equal(await page.getByRole('button', { name: 'Recall' }).count(), 0);
     await stage.accessible('a letter that was read');
     await page.goto(`${web.url}/mails/${UNREAD_ID}`);
-    await page.getByText('and has not read it yet').waitFor();
-    await page.getByText(`The mail that told ${PETRA} of it`).waitFor();
+    await page.getByText('not read yet').waitFor();
+    await page.getByText(`Notification sent to ${PETRA}`).waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a letter in webmail');
     await stage.shot('webmail-letter-phone');
     await page.setViewportSize(DESK);
-    await page.getByRole('button', { name: 'Take back' }).click();
-    const dialog = page.getByRole('dialog', { name: 'Take this mail back' });
-    await dialog.getByLabel('Why?').fill('wrong client');
-    await dialog.getByRole('button', { name: 'Take back' }).click();
-    await page.getByText('The webmail servers are asked').waitFor();
+    await page.getByRole('button', { name: 'Recall' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Recall message' });
+    await dialog.getByLabel('Reason').fill('wrong client');
+    await dialog.getByRole('button', { name: 'Recall' }).click();
+    await page.getByText('Recall requested').waitFor();
     assert.deepEqual(lastCommand(), { name: `recall webmail ${PETRA}`, reason: 'wrong client' });
   });
 
