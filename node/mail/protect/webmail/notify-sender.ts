@@ -6,14 +6,14 @@
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { reportDomain } from '#domain/mail/report-domain.ts';
 import {
-  type MessageStatusCommand,
   type MessageStatus,
+  type MessageStatusCommand,
   messageStatusDecider,
   messageStatusStream,
   type SenderNotification,
 } from '#domain/partners/webmail/message-status.ts';
 import { type ReceiptKind, receiptNotice } from '#domain/partners/webmail/notices.ts';
-import type { AboutLetter } from '#node/partners/webmail/protocol/message-metadata.ts';
+import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -38,14 +38,18 @@ export interface LetterOf {
   readonly item: string;
   readonly recipient: string;
   readonly atMs: number;
-  readonly about: AboutLetter | null;
+  readonly about: MessageMetadata | null;
 }
 
 /** Whether the sender wants to know that it is read. */
-export const wantsReceipt = (about: AboutLetter, { webmail }: Pick<ReadModels, 'webmail'>): boolean =>
+export const wantsReceipt = (about: MessageMetadata, { webmail }: Pick<ReadModels, 'webmail'>): boolean =>
   about.receipt === 'asked' || (about.receipt === 'by-policy' && webmail.policy.readReceipts);
 
-export async function tellOfLetter(ports: SenderPorts, letter: LetterOf, what: SenderNotification): Promise<void> {
+export async function tellOfLetter(
+  ports: SenderPorts,
+  letter: LetterOf,
+  what: SenderNotification,
+): Promise<void> {
   const { node, nowMs } = ports;
   if (letter.about === null) return;
   const state = await change(ports, letter, { type: 'TellOfLetter', what, node, at: nowMs() });
@@ -64,7 +68,11 @@ export async function answerRecall(
     await tell(ports, letter, recall.sender, RECALL_NEWS[recall.end]);
 }
 
-async function change(ports: SenderPorts, { item }: LetterOf, command: MessageStatusCommand): Promise<MessageStatus> {
+async function change(
+  ports: SenderPorts,
+  { item }: LetterOf,
+  command: MessageStatusCommand,
+): Promise<MessageStatus> {
   const { ledger, node } = ports;
   const what = command.type === 'AnswerForLetter' ? command.server : command.type;
   const meta = {
