@@ -40,13 +40,13 @@ describe('a pair without a third box', () => {
 
   it('says that there is one copy when the standby is gone, and what stands on one gateway only', async () => {
     await dies(standby);
-    await tellsCondition(cluster, voter, 'one-copy', /mail has no second copy/);
+    await tellsCondition(cluster, voter, 'one-copy', /Mail is not replicated/);
     await addDomain(voter, 'alone.example');
     const told = await tellsCondition(
       cluster,
       voter,
       'one-copy',
-      /a notice from the log: the standby is away; [1-9]\d* events stand on this gateway only/,
+      /Event log notice: the standby is away; [1-9]\d* events stand on this gateway only/,
     );
     assert.ok(told.ready);
     assert.ok(told.alarms.includes('log-notice'), String(told.alarms));
@@ -82,7 +82,7 @@ describe('a pair without a third box', () => {
       cluster,
       standby,
       'pair-apart',
-      /cannot be reached: no changes can be made/,
+      /is unreachable: no changes can be made/,
     );
     assert.ok(told.ready);
     await assert.rejects(addDomain(standby, 'nobody-agrees.example'), /No changes can be made now/);

@@ -65,11 +65,11 @@ describe('a gateway that is gone with its engine', () => {
       cluster,
       first,
       'gateway-gone',
-      /no answer from gw-3; mail flows on the other gateways/,
+      /No response from gw-3\. The other gateways continue to process mail/,
     );
     await second.stop('SIGKILL');
     await stopEngines(second.layout);
-    await tellsCondition(cluster, first, 'cut-off', /cut off from all others: no mail is accepted/);
+    await tellsCondition(cluster, first, 'cut-off', /Not accepting mail: this gateway is isolated/);
     const refused = change(first, 'nobody-agrees.example');
     await assert.rejects(refused, /No changes can be made now/);
     const { code, out } = await cli(first.settingsFile, 'cluster');

@@ -98,6 +98,6 @@ describe('a cluster of two', () => {
     );
     await first.arrival(target, ({ text }) => text.includes('Test: test on gw-2'));
     await first.admin.change('system.setRunLevel', { level: 'stopped', reason });
-    assert.equal(await test(), 'this gateway is stopped, and no other gateway can send the mail');
+    assert.equal(await test(), 'this gateway is stopped, and no other gateway can send the email');
   });
 });

@@ -124,8 +124,8 @@ describe('a gateway without the majority', () => {
     assert.match(line.waits[0]?.reason ?? '', /has to be recorded first, .*no-quorum/);
     const { code, out } = await cli(first.settingsFile, 'status');
     assert.equal(code, 1);
-    assert.match(out, /1 mail waits, and goes on by itself: .*quorum/);
-    assert.match(out, /came with (a mail waits|mails wait) to be recorded/);
+    assert.match(out, /1 message is waiting: .*quorum/);
+    assert.match(out, /(change is|changes are) waiting to be recorded/);
     const queue = await succeeds(cli(first.settingsFile, 'queue'));
     assert.match(queue.out, /1 mail waits, and goes on by itself: .*quorum/);
     const metrics = await (await fetch(`${first.webUrl}/metrics`)).text();

@@ -70,7 +70,7 @@ async function demandsCopies(): Promise<void> {
   await first.stop();
   writeFileSync(first.settingsFile, `${settings}spool:\n  shadow: require\n`);
   await first.start();
-  const sentence = /no other gateway answers that could take the second copy/;
+  const sentence = /Not accepting mail: .*must be replicated to another gateway, and none is responding/;
   const { ready } = await tellsCondition(cluster, first, 'no-second-copy', sentence);
   assert.equal(ready, false);
   await addDomain(first, 'changes-can-be-made.example');
@@ -118,7 +118,7 @@ describe('a pair of gateways', () => {
     await arrives(ofFirst, 'accepted');
     await send(first, 'alone');
     await arrives(ofFirst, 'alone');
-    await tellsCondition(cluster, first, 'one-copy', /mail has no second copy/);
+    await tellsCondition(cluster, first, 'one-copy', /Mail is not replicated/);
     await demandsCopies();
     ofSecond.script = {};
     await second.start();

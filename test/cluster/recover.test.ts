@@ -110,7 +110,7 @@ describe('the survivor of a lost majority', () => {
     await second.start();
     const told = await cluster.settled(second, ({ reason }) => reason.includes('removed with generation 2'));
     assert.equal(told.writable, false);
-    await tellsCondition(cluster, second, 'superseded', /the cluster went on without this gateway/);
+    await tellsCondition(cluster, second, 'superseded', /The cluster has continued without this gateway/);
     assert.ok(!existsSync(join(second.layout.etcd, 'gen2')));
     await assert.rejects(addDomain(second, 'from-the-dead.example'));
     await second.stop();

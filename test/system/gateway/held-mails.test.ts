@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { Alarm } from '#node/admin/features/monitoring/status/alarms.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { childrenOf } from '../../support/fault/process-tree.ts';
@@ -182,7 +182,7 @@ describe('a spooled file that cannot be read', () => {
     assert.deepEqual([known?.sender, known?.recipients], [alice, ['gina@partner.example']]);
     assert.deepEqual(readdirSync(gateway.layout.spoolReady), []);
     assert.deepEqual(readFileSync(join(gateway.layout.spoolHold, `${known?.holdId}.sgf`)), flipped);
-    const { alarms } = await gateway.admin.query<{ alarms: Alarm[] }>('status.overview');
+    const { alarms } = await gateway.admin.query<{ alarms: ToldAlarm[] }>('status.overview');
     assert.deepEqual(alarms.find((alarm) => alarm.code === 'mails-damaged')?.facts, { count: 2 });
     await keyArrives('gina@partner.example');
     await send('after the damage', 'gina@partner.example');

@@ -302,7 +302,7 @@ describe('the number of seats', () => {
     await done('people', 'enroll', 'two@example.org', '--name', 'Two');
     const end = await sealgate('people', 'seats', '--limit', '1', '--reason', 'contract');
     assert.match(end.out, /^\d+ of 1/);
-    assert.match((await sealgate('status')).out, /people for 1 seats/);
+    assert.match((await sealgate('status')).out, /More users than seats: \d+ of 1\./);
     assert.match(await arrives('joerg@example.org', 'beyond the seats'), /smime-type=enveloped-data/);
   });
 });

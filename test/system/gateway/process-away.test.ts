@@ -1,8 +1,8 @@
 /** A process that dies and stays away is told: by the status, as an alarm, and to machines. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Alarm } from '#node/admin/features/monitoring/status/alarms.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { freePort } from '../../support/free-port.ts';
 import { keepAway } from '../../support/gateway/keep-away.ts';
@@ -26,7 +26,7 @@ after(() => gateway?.remove());
 
 interface Overview {
   readonly status: GatewayStatus;
-  readonly alarms: readonly Alarm[];
+  readonly alarms: readonly ToldAlarm[];
 }
 
 /** Names of the processes that are told to be down, everywhere the same. */

@@ -192,7 +192,7 @@ describe('the sign-in of a gateway', () => {
     await gateway.stop();
     await gateway.start();
     assert.equal((await client.query('operators.list')).status, 200, 'although a second factor is demanded');
-    assert.match((await sealgate('status')).out, /signed in with the break-glass account/);
+    assert.match((await sealgate('status')).out, /The break-glass account was used/);
     const [session] = JSON.parse(await done('operators', 'sessions', '--json')) as SessionRow[];
     await done('operators', 'end-session', session?.id ?? '', ...WHY);
     assert.equal(await nameOf(client), undefined);

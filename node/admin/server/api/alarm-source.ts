@@ -1,39 +1,139 @@
-/** How a topic of the management raises alarms of its own: it gives the status a source, which says what is wrong now. */
+/**
+ * Alerts: the list of codes, and the sources through which features report them to the gateway's status.
+ *
+ * To add an alert, add its texts to `locales/<language>/admin/alerts.json` and a row to `KINDS`.
+ */
+import { createFormatter } from '#domain/kernel/text/message.ts';
+import catalogue from '#locales/en/admin/alerts.json' with { type: 'json' };
+
+export type AlarmCode = keyof typeof catalogue.alarm;
 
 export interface ToldAlarm {
-  /** A word of a fixed list, such as `backup-failed`: a label in the metrics, and the key of its texts on the page. */
+  /** Such as `backup-failed`: a label in the metrics, and the key of the alert's texts. */
   readonly code: string;
-  /** red: mail stands still or the record is in danger; amber: it will, or a person is asked for. */
+  /** `red`: mail has stopped or the event log is at risk. `amber`: that is about to happen, or an operator has to act. */
   readonly severity: 'red' | 'amber';
-  /** What the texts name; never a secret. Two alarms of one code are told apart by `name`. */
+  /** The parameters of the texts; never a secret. `name` distinguishes alerts with the same code. */
   readonly facts: Readonly<Record<string, string | number>>;
-  /** In English: what is wrong, and what to do. */
+  /** The problem and its remedy, in English. */
   readonly sentence: string;
-  /** Where on the admin page it is mended, such as `/system/backup`. */
+  /** The page of the admin UI on which to fix it, such as `/system/backup`. */
   readonly page: string;
-  /** `cluster`: it follows from the log, so every gateway sees it, and only one of them sends it to the channels. */
+  /** `cluster`: every gateway sees the alert, and only one of them notifies the channels. */
   readonly of: 'gateway' | 'cluster';
-  /** It is sent at once; others only after they have held for a while. For what cannot flicker. */
+  /** Sent immediately, because the condition cannot flap. Other alerts are sent once they have been active for a while. */
   readonly isUrgent?: boolean;
 }
 
-/** What is wrong now. Asked every few seconds. */
+interface Kind extends Pick<ToldAlarm, 'page' | 'of' | 'isUrgent'> {
+  /** The CLI's counterpart of `page`. May contain placeholders. */
+  readonly command: string;
+}
+
+const local = (page: string, command = ''): Kind => ({ page, of: 'gateway', command });
+const shared = (page: string, command = ''): Kind => ({ page, of: 'cluster', command });
+const urgent = (kind: Kind): Kind => ({ ...kind, isUrgent: true });
+
+const KINDS: Readonly<Record<AlarmCode, Kind>> = {
+  'process-down': local('/'),
+  'process-starting': local('/'),
+  'hsm-not-ready': local('/'),
+  'setting-ignored': local('/'),
+  'log-unreachable': local('/'),
+  'log-damaged': local('/log'),
+  'log-not-writable': local('/cluster'),
+  'log-notice': local('/cluster'),
+  'gateway-gone': shared('/cluster', 'cluster'),
+  'witness-gone': shared('/cluster'),
+  'one-copy': local('/cluster'),
+  'no-second-copy': local('/cluster'),
+  'pair-apart': local('/cluster'),
+  'no-majority': local('/cluster'),
+  'cut-off': local('/cluster'),
+  superseded: local('/cluster'),
+  'engine-large': local('/cluster', 'cluster'),
+  'engine-down': local('/cluster'),
+  'gateway-twice': shared('/cluster'),
+  'spool-nearly-full': local('/'),
+  'mails-damaged': local('/mails/held', 'quarantine list'),
+  'mails-held': local('/mails/held', 'quarantine list'),
+  'keys-undecided': shared('/certificates', 'certs --search {{address}}, then certs trust or certs distrust'),
+  'cloud-not-proven': local('/mail-flow/cloud'),
+  'authority-list-ending': shared('/certificates/authorities', 'ca list, then ca load-key'),
+  'authority-list-incomplete': shared('/certificates/authorities', 'ca load-key'),
+  'authority-ending': shared('/certificates/authorities', 'ca create'),
+  'directory-waiting': shared('/people', 'directories preview {{name}}'),
+  'directory-halted': shared('/people', 'directories sync {{name}} --yes --reason TEXT'),
+  'directory-ends-rule': shared('/people'),
+  'directory-silent': shared('/people'),
+  'directory-unwritten': shared('/people'),
+  'directory-stale': shared('/people', 'directories test {{name}}'),
+  'approvals-waiting': shared('/approvals', 'approvals'),
+  'certificate-ending': local('/certificates/ending', 'certs expiring'), // Includes the certificate files of this host.
+  'seats-nearly-taken': shared('/people'),
+  'seats-exceeded': shared('/people', 'users seats'),
+  'queue-stuck': local('/mail-flow/queue', 'queue'),
+  'mails-waiting': local('/mails/held'),
+  'facts-waiting': local('/cluster'),
+  'mails-uncopied': local('/cluster', 'cluster'),
+  'spool-returning': local('/cluster'),
+  'gateway-leaving': local('/cluster'),
+  'possible-doubles': local('/cluster'),
+  'webmail-away': local('/webmail'),
+  'webmail-strange': local('/webmail', 'webmail remove {{name}}, then webmail add'),
+  'webmail-damaged': local('/webmail'),
+  'webmail-full': local('/webmail'),
+  'webmail-behind': local('/webmail', 'webmail status'),
+  'webmail-certificate': local('/webmail'),
+  'webmail-answers': local('/webmail'),
+  'alarms-unknown': local('/'),
+  'alarm-channel-failing': local('/system/alarms', 'alerts test {{name}}'),
+  'syslog-away': local('/system/alarms'),
+  'log-not-stamped': shared('/certificates/time-stamps', 'audit stamps'),
+  'network-trial': local('/system/network', 'network confirm'),
+  'acme-failed': local('/system/certificates', 'system certificates'),
+  'acts-unrecorded': local('/system/machines'),
+  'gateway-stopped': urgent(local('/system/machines', 'system run-level running --reason TEXT')),
+  'gateway-draining': urgent(local('/system/machines', 'system run-level running --reason TEXT')),
+  'backup-old': urgent(local('/system/backup', 'backup')),
+  'backup-failed': urgent(local('/system/backup', 'backup run')),
+  'backup-test-failed': urgent(local('/system/backup', 'backup run')),
+  'break-glass-used': urgent(shared('/operators/sign-in', 'sign-in acknowledge --reason TEXT')),
+  'upgrade-stopped': urgent(shared('/cluster', 'cluster upgrade --resume (or --cancel) --reason TEXT')),
+};
+
+const format = createFormatter({
+  ...catalogue.alarm,
+  command: Object.fromEntries(Object.entries(KINDS).map(([code, { command }]) => [code, command])),
+});
+
+export function createAlert(
+  severity: ToldAlarm['severity'],
+  code: AlarmCode,
+  facts: ToldAlarm['facts'] = {},
+): ToldAlarm {
+  const { command, ...kind } = KINDS[code];
+  const params = { ...facts, process: facts.name ?? '' };
+  const text = `${format(`${code}.what`, params)}. ${format(`${code}.do`, params)}`.trimEnd();
+  const sentence = command === '' ? text : `${text} Command: sealgate ${format(`command.${code}`, params)}`;
+  return { code, severity, facts, sentence, ...kind };
+}
+
+/** Returns the alerts that are active now. Called every few seconds. */
 export type AlarmSource = (nowMs: number) => readonly ToldAlarm[] | Promise<readonly ToldAlarm[]>;
 
-/** By the name of the topic. */
+/** By feature name. */
 export type AlarmSources = Readonly<Record<string, AlarmSource>>;
 
-/** A source that fails is an alarm itself: it must neither look like "all is well" nor take the status away. */
+/** A source that fails raises an alert itself: it must neither look healthy nor make the whole status fail. */
 export async function askSources(sources: AlarmSources, nowMs: number): Promise<ToldAlarm[]> {
-  const answers = Object.entries(sources).map(async ([name, source]): Promise<readonly ToldAlarm[]> => {
+  const results = Object.entries(sources).map(async ([name, source]): Promise<readonly ToldAlarm[]> => {
     try {
       return await source(nowMs);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      const sentence = `the alarms of ${name} could not be looked up (${reason}); if this stays, restart the process web`;
-      const facts = { name, reason };
-      return [{ code: 'alarms-unknown', severity: 'amber', facts, sentence, page: '/', of: 'gateway' }];
+      return [createAlert('amber', 'alarms-unknown', { name, reason })];
     }
   });
-  return (await Promise.all(answers)).flat();
+  return (await Promise.all(results)).flat();
 }

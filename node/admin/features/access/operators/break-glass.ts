@@ -2,10 +2,12 @@
  * The account for the day on which the identity provider or the second factors fail: an administrator with a long password of the
  * machine's and nothing else. Each sign-in raises an alarm until somebody else acknowledges it.
  */
+
 import { credentialsDecider, credentialsStream } from '#domain/admin/operators/credentials.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
+import { createAlert } from '#node/admin/server/api/alarm-source.ts';
 import { bind } from './bind-operator.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { hashPassword, readablePassword } from './password.ts';
@@ -65,12 +67,7 @@ export const breakGlassAlarms =
     breakGlassUses(deps).map(({ id, address, openedAtMs }) => {
       const time = `${new Date(openedAtMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
       return {
-        code: 'break-glass-used',
-        severity: 'red',
-        facts: { name: id, time, address },
-        sentence: `somebody signed in with the break-glass account at ${time} from ${address}; find out who and why, then: sealgate sign-in acknowledge --reason TEXT`,
-        page: '/operators/sign-in',
+        ...createAlert('red', 'break-glass-used', { name: id, time, address }),
         of: deps.models.signIn.sessions.has(id) ? 'cluster' : 'gateway',
-        isUrgent: true,
       };
     });

@@ -1,7 +1,9 @@
 /** Time stamps of the log for the management: the choice, the last stamp, and the alarm when they fail. */
+
 import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
+import { createAlert } from '#node/admin/server/api/alarm-source.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -44,16 +46,6 @@ export function checkpointStampAlarms({ checkpointStamps }: ReadModels): AlarmSo
     const { everyMinutes, stamps } = checkpointStamps;
     if (everyMinutes === null || !stamps.failure) return [];
     const { why } = stamps.failure;
-    const sentence = `the log gets no time stamp (${why}); it is tried again automatically; see: sealgate audit stamps`;
-    return [
-      {
-        code: 'log-not-stamped',
-        severity: 'amber',
-        facts: { why },
-        sentence,
-        page: '/certificates/time-stamps',
-        of: 'cluster',
-      },
-    ];
+    return [createAlert('amber', 'log-not-stamped', { why })];
   };
 }

@@ -1,22 +1,21 @@
 /**
- * The life of alarms on one gateway: seen, raised once they have held, ended once they have stayed away, and what each channel still
- * has to be told. Pure but for changing the book that it is given.
+ * The life cycle of one gateway's alerts: an alert is raised once it has been active for a while, and resolved once it has been absent
+ * for a while. Also tracks which notifications each channel is due. Pure, except that it mutates the state it is given.
  *
- * Nothing is queued: what is due follows from the book. So a failed channel is simply due again, and a restart repeats nothing.
+ * Notifications are derived from the state rather than queued, so a failed one is simply due again and a restart repeats none.
  */
 import { z } from 'zod';
 import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
-import type { AlarmCode } from '#node/admin/features/monitoring/status/alarms.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
+import type { AlarmCode, ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
-const HISTORY_KEPT_MS = 90 * 86_400_000; // Enough to see what comes again and again.
+const HISTORY_KEPT_MS = 90 * 86_400_000; // Long enough to spot recurring problems.
 
-const ENDED_KEPT = 500; // The page gets all at once.
+const ENDED_KEPT = 500; // The admin UI loads the whole history at once.
 
 const severity = z.enum(['red', 'amber']);
 const recordSchema = z.object({
-  /** As it was seen last. */
+  /** As last seen. */
   alarm: z.object({
     code: z.string(),
     severity,
@@ -26,21 +25,21 @@ const recordSchema = z.object({
     of: z.enum(['gateway', 'cluster']),
   }),
   sinceMs: z.number(),
-  /** When it was first missed, once it has stayed away. */
+  /** When it was first absent; null until it is resolved. */
   endedAtMs: z.number().nullable(),
-  /** By the name of the channel: what it was told last; null: it is owed the alarm. Gone once it knows of the end. */
+  /** The last notification by channel name; null if one is pending. Deleted once the channel is notified of the resolution. */
   told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()),
 });
 export type AlarmRecord = z.infer<typeof recordSchema>;
 
-/** What outlives a restart; oldest first. */
+/** The saved history, oldest first. */
 export const recordsSchema = z.array(recordSchema);
 
 export interface AlarmBook {
   records: AlarmRecord[];
-  /** By key: since when it is seen without being raised. */
+  /** By key: when an alert that is not yet raised was first seen. */
   readonly seenSince: Map<string, number>;
-  /** By key: since when a raised one is not seen. */
+  /** By key: when a raised alert was first absent. */
   readonly goneSince: Map<string, number>;
 }
 
@@ -60,10 +59,10 @@ export const alarmBook = (records: AlarmRecord[]): AlarmBook => ({
 export const keyOf = ({ code, facts }: Pick<ToldAlarm, 'code' | 'facts'>): string =>
   `${code} ${facts.name ?? facts.place ?? ''}`.trimEnd();
 
-/** With these, other alarms cannot be seen; that must not be told as their end. */
+/** These hide other alerts, whose absence must not be taken for a resolution. */
 const BLINDING = ['log-unreachable', 'alarms-unknown'];
 
-/** Of these a gateway shows only the last that holds. One that has given way to a later one has not ended: it has got worse. */
+/** In order of severity. A gateway reports only the most severe of these, so one that a later entry replaces is not resolved. */
 const WORSENING: readonly string[] = [
   'witness-gone',
   'gateway-gone',
@@ -82,7 +81,7 @@ function isHidden({ code }: Pick<ToldAlarm, 'code'>, by: readonly ToldAlarm[]): 
   return rank >= 0 && by.some((other) => WORSENING.indexOf(other.code) > rank);
 }
 
-/** Takes in what is wrong now; gives the records that were raised or ended by it. */
+/** Applies the currently active alerts. Returns the records that were raised or resolved. */
 export function observe(
   book: AlarmBook,
   alarms: readonly ToldAlarm[],
@@ -91,7 +90,7 @@ export function observe(
 ): AlarmRecord[] {
   const { seenSince, goneSince } = book;
   const now = new Map<string, ToldAlarm>();
-  for (const alarm of alarms) if (!now.has(keyOf(alarm))) now.set(keyOf(alarm), alarm); // The worst is first.
+  for (const alarm of alarms) if (!now.has(keyOf(alarm))) now.set(keyOf(alarm), alarm); // The most severe comes first.
   const isBlind = alarms.some(({ code }) => BLINDING.includes(code));
   const changed: AlarmRecord[] = [];
   for (const key of seenSince.keys()) if (!now.has(key)) seenSince.delete(key);
@@ -118,7 +117,7 @@ export function observe(
     book.records.push(record);
     changed.push(record);
   }
-  // Their texts name addresses, so they go when the traces do.
+  // Alert texts contain addresses, so they expire like message traces.
   const ended = book.records.filter(
     ({ endedAtMs }) => endedAtMs !== null && endedAtMs > nowMs - HISTORY_KEPT_MS,
   );
@@ -127,7 +126,7 @@ export function observe(
   return changed;
 }
 
-/** What the channel has not been told. Whoever has told of an alarm, or tried to, tells of its end. */
+/** The channel's outstanding notifications. The gateway that reported an alert, or tried to, also reports its resolution. */
 export function dueNotices(
   book: AlarmBook,
   { name, least }: Pick<AlarmChannel, 'name' | 'least'>,
@@ -146,7 +145,7 @@ export function dueNotices(
   });
 }
 
-/** Before it is tried: should the alarm end while the channel fails, the channel still learns that there was one. */
+/** Call before sending, so that the channel still hears of an alert that is resolved while the channel is failing. */
 export function markOwed(notices: readonly AlarmNotice[], channel: string): void {
   for (const { record } of notices) if (!Object.hasOwn(record.told, channel)) record.told[channel] = null;
 }

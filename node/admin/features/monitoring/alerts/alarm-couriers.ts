@@ -1,7 +1,7 @@
 /**
- * Carries messages about alarms to one channel: as a mail into the queue, as a signed request through `fetch`, or to a syslog server.
+ * Sends alert notifications to a channel: as a queued email, as a signed webhook request through `fetch`, or to a syslog server.
  *
- * Errors: rejects with a text for the operator, which holds neither the secret nor the path of a webhook.
+ * Errors: rejects with a message for the operator, which contains neither the secret nor the path of a webhook.
  * See:    https://www.standardwebhooks.com for the three header fields.
  */
 import { createHash, createHmac } from 'node:crypto';
@@ -14,7 +14,7 @@ import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
 import { type MailParts, sendAlarmMail } from './alarm-mails.ts';
 import { type AlarmMessage, headline, linesOf } from './alarm-messages.ts';
 
-const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 }; // The answer is not looked at.
+const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 }; // The response body is ignored.
 const BASE64_SECRET = 'whsec_';
 const SYSLOG_SEVERITIES = { red: 2, amber: 4, calm: 5 } as const; // Critical, warning, notice.
 
@@ -31,7 +31,7 @@ export interface Webhook {
 }
 
 export interface AlarmCouriers {
-  /** Opens the secrets of these while `keys` answers, so that its end can be told, too. Never rejects. */
+  /** Decrypts the webhook secrets in advance, so that a failure of the `keys` process can be reported too. Never rejects. */
   prepare(channels: readonly AlarmChannel[]): Promise<void>;
   carry(channel: AlarmChannel, messages: readonly AlarmMessage[]): Promise<void>;
 }
@@ -41,10 +41,10 @@ export async function openWebhook({ keys }: Pick<ServiceDeps, 'keys'>, token: st
   return JSON.parse(Buffer.from(octets).toString('utf8')) as Webhook;
 }
 
-/** What is known without trying: why nothing may be carried to it. A mail goes in clear, by the way of mail for our own people. */
+/** Why the channel cannot be used, or null. Alert emails are unencrypted, so they go to internal domains only. */
 export function obstacleOf({ models }: CourierParts, { kind, target }: AlarmChannel): string | null {
   if (kind !== 'mail' || models.people.domainOf(target) !== null) return null;
-  return `the mail domain of ${target} was removed: add it again, or give the channel another address`;
+  return `the mail domain of ${target} was removed; add it again or change the channel's address`;
 }
 
 export function alarmCouriers(parts: CourierParts): AlarmCouriers {
@@ -75,7 +75,7 @@ async function post(
 ): Promise<void> {
   const body = Buffer.from(JSON.stringify({ text: linesOf(alarms).join('\n').trimEnd(), alarms }));
   const timestamp = String(Math.floor(nowMs() / 1000));
-  // The same when it is tried again; a reminder has the words of the one before, and is another message.
+  // A retry keeps its ID. A reminder repeats the previous body but needs a new ID.
   const once = alarms.some(({ event }) => event === 'reminder') ? timestamp : '';
   const id = `msg_${createHash('sha256').update(body).update(once).digest('hex').slice(0, 32)}`;
   const headers = {
@@ -89,7 +89,7 @@ async function post(
   if (isUnknownCa(end.code))
     throw new Error(`${end.detail}; if it is from your own CA, name that CA (--trust)`);
   const hint =
-    end.kind === 'refused' ? '; a server in your own network has to stand in fetch.allowPrivate' : '';
+    end.kind === 'refused' ? '; a server on a private network must be listed in fetch.allowPrivate' : '';
   throw new Error(`${end.detail}${hint}`);
 }
 
@@ -106,7 +106,7 @@ async function toSyslog(
   messages: readonly AlarmMessage[],
 ): Promise<void> {
   const address = syslogAddress(target);
-  if (address === null) throw new Error(`${target} is no address of a syslog server`);
+  if (address === null) throw new Error(`${target} is not a valid syslog address`);
   const link = await openSyslog(address, settings);
   try {
     await link.send(

@@ -1,6 +1,6 @@
 /**
- * Puts a mail about alarms into a queue that it can leave: this gateway's, or, while that one is stopped or its `send` is down, that of
- * another gateway. It goes there through `peer`, by the way that questions about waiting mails take.
+ * Queues an alert email on this gateway or, while it is stopped or its `send` process is down, on another gateway. The request uses
+ * the same `peer` route as queries about queued messages.
  */
 import { z } from 'zod';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
@@ -26,20 +26,20 @@ export interface MailParts extends Pick<ServiceDeps, 'settings' | 'layout' | 'mo
   readonly nowMs: () => number;
 }
 
-/** Rejects with a text for the operator when no gateway can send it. */
+/** Rejects with a message for the operator if no gateway can send it. */
 export async function sendAlarmMail(parts: MailParts, mail: EndingMail): Promise<void> {
   const halt = await haltOf(parts);
   if (halt === null) return sendEndingMail(parts, mail);
   const question = JSON.stringify({ ask: 'alarm-mail', mail });
-  // One after the other: only one of them is to send it.
+  // Sequentially, so that only one gateway sends it.
   for (const { answer: node } of await parts.gateways.ask(async (alive) => alive)) {
     const text = node === null ? null : await parts.others.waiting(node, question, PEER_QUERY_TIMEOUT_MS);
     if (text !== null && (JSON.parse(text) as Answer).isQueued) return;
   }
-  throw new Error(`${halt}, and no other gateway can send the mail`);
+  throw new Error(`${halt}, and no other gateway can send the email`);
 }
 
-/** What another gateway has asked. Null: it is about something else. */
+/** Handles another gateway's request. Returns null for requests of other kinds. */
 export function answerAlarmMail(parts: MailParts, asked: unknown): Promise<Answer> | null {
   const mail = questionSchema.safeParse(asked).data?.mail;
   return mail ? take(parts, mail) : null;
@@ -54,8 +54,8 @@ async function take(parts: MailParts, mail: EndingMail): Promise<Answer> {
   return { isQueued: true };
 }
 
-/** Why nothing leaves this gateway's queue. */
+/** Why this gateway cannot deliver mail, or null. */
 async function haltOf({ layout }: MailParts): Promise<string | null> {
   if (readRunLevel(layout)?.level === 'stopped') return 'this gateway is stopped';
-  return (await isAlive(layout.sendPulseSocket)) ? null : 'the process send is down';
+  return (await isAlive(layout.sendPulseSocket)) ? null : 'the send process is not running';
 }

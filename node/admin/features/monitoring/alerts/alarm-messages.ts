@@ -1,4 +1,4 @@
-/** What a channel is told of an alarm: the fields for programs (docs/operations/monitoring.md), and the same in English for people. Pure. */
+/** The notifications that channels receive: fields for programs (docs/operations/monitoring.md) and English text. Pure. */
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type AlarmNotice, type AlarmRecord, keyOf } from './alarm-book.ts';
@@ -8,7 +8,7 @@ const SENTENCE_CHARS_MAX = 600; // It may quote another server.
 
 export interface AlarmMessage {
   readonly event: AlarmNotice['event'] | 'test';
-  /** The same in all messages about one alarm. */
+  /** The same in all notifications about one alert. */
   readonly id: string;
   readonly gateway: string;
   readonly code: string;
@@ -16,7 +16,7 @@ export interface AlarmMessage {
   /** ISO 8601. */
   readonly since: string;
   readonly ended: string | null;
-  /** What is wrong, and what to do. */
+  /** The problem and its remedy. */
   readonly sentence: string;
   readonly link: string;
 }
@@ -47,7 +47,7 @@ export function alarmMessage(
 }
 
 export function testMessage(channel: string, settings: Settings, nowMs: number): AlarmMessage {
-  const sentence = `this is a test of the channel ${channel}; nothing is wrong`;
+  const sentence = `This is a test of the channel ${channel}. No action is needed.`;
   const alarm = {
     code: 'test',
     severity: 'amber',
@@ -60,12 +60,12 @@ export function testMessage(channel: string, settings: Settings, nowMs: number):
 }
 
 function wordOf({ event, severity }: AlarmMessage): string {
-  if (event === 'test' || event === 'ended') return event === 'test' ? 'Test' : 'Ended';
-  const word = severity === 'red' ? 'Alarm' : 'Warning';
-  return event === 'reminder' ? `${word} goes on` : word;
+  if (event === 'test' || event === 'ended') return event === 'test' ? 'Test' : 'Resolved';
+  const word = severity === 'red' ? 'Critical' : 'Warning';
+  return event === 'reminder' ? `${word} (still active)` : word;
 }
 
-/** Names the worst. */
+/** The email subject, which names the most severe alert. */
 export function headline(messages: readonly AlarmMessage[]): string {
   const rank = ({ event, severity }: AlarmMessage): number =>
     event === 'ended' ? 2 : Number(severity === 'amber');
@@ -79,7 +79,7 @@ export function linesOf(messages: readonly AlarmMessage[]): string[] {
   return messages.flatMap((message) => {
     const { code, gateway, since, ended, sentence, link } = message;
     const time = ended === null ? `since ${since}` : `from ${since} to ${ended}`;
-    const text = ended === null ? sentence : `It was: ${sentence}`;
+    const text = ended === null ? sentence : `The alert was: ${sentence}`;
     return [`${wordOf(message)}: ${code} on ${gateway}, ${time}`, text, link, ''];
   });
 }

@@ -1,8 +1,8 @@
 /**
- * Looks at this gateway's alarms again and again, keeps their history, and tells the channels. Every gateway tells its own; those of
- * the cluster are told by the gateway that holds the lock `alarms`.
+ * Tracks this gateway's alerts, keeps their history and notifies the channels. Each gateway sends its own alerts; cluster-wide alerts
+ * are sent by the gateway that holds the lock `alarms`.
  *
- * The history lies in a file of this gateway, not in the log: most alarms are needed when the log takes nothing.
+ * The history is a local file rather than events, because most alerts matter when the event log is read-only.
  */
 import { join } from 'node:path';
 import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
@@ -24,15 +24,15 @@ import {
 import { alarmCouriers, type CourierParts, obstacleOf } from './alarm-couriers.ts';
 import { type AlarmMessage, alarmMessage, testMessage } from './alarm-messages.ts';
 
-const AT_ONCE = 12; // With the longest texts within what `fetch` sends; the rest goes at the next look.
-const AGAIN_MS_MAX = 15 * 60_000; // The wait is as long as the channel has failed, so it doubles up to this.
+const AT_ONCE = 12; // Fits the size limit of `fetch` even with the longest texts. The rest follows on the next poll.
+const AGAIN_MS_MAX = 15 * 60_000; // The retry delay equals the time since the first failure, so it doubles up to this limit.
 
 export interface WatchParts extends CourierParts {
   readonly log: Log;
   leads(): Promise<boolean>;
 }
 
-/** How a channel has been for this gateway since the start of `web`. */
+/** A channel's delivery state on this gateway since `web` started. */
 export interface ChannelHealth {
   readonly sentAtMs: number | null;
   readonly failure: { readonly sinceMs: number; readonly lastMs: number; readonly problem: string } | null;
@@ -40,7 +40,7 @@ export interface ChannelHealth {
 
 export interface AlarmWatch {
   look(alarms: readonly ToldAlarm[]): Promise<void>;
-  /** Null: it was sent; else what is wrong. */
+  /** Returns the error, or null if the test was sent. */
   test(channel: AlarmChannel): Promise<string | null>;
   health(channel: AlarmChannel): ChannelHealth;
   /** Oldest first. */
@@ -65,7 +65,7 @@ export function alarmWatch(parts: WatchParts): AlarmWatch {
   async function tell(channel: AlarmChannel, due: readonly AlarmNotice[]): Promise<void> {
     markOwed(due, channel.name);
     const { failure } = health(channel);
-    // A mail burdens no other server, and is to leave as soon as a gateway runs again.
+    // Queueing an email puts no load on another server, so it is retried on every poll.
     const waitMs =
       failure === null || channel.kind === 'mail'
         ? 0
@@ -80,14 +80,14 @@ export function alarmWatch(parts: WatchParts): AlarmWatch {
     async look(alarms) {
       for (const { alarm, endedAtMs } of observe(book, alarms, nowMs(), settings.alarms)) {
         const facts = { alarm: alarm.code, severity: alarm.severity };
-        if (endedAtMs === null) log.warn(facts, 'alarm raised');
-        else log.info(facts, 'alarm ended');
+        if (endedAtMs === null) log.warn(facts, 'alert raised');
+        else log.info(facts, 'alert resolved');
       }
       const channels = models.alarmChannels.all();
       const due = channels.map((channel) => dueNotices(book, channel, nowMs(), settings.alarms));
       const isShared = ({ event, record }: AlarmNotice): boolean =>
         record.alarm.of === 'cluster' && event !== 'ended';
-      // Null: nobody can know. Then what is red is told by each gateway: twice is better than never.
+      // Null if the lock holder is unknown. Every gateway then sends critical alerts: twice is better than never.
       const leads = due.flat().some(isShared) && (await parts.leads().catch(() => null));
       const isOurs = (notice: AlarmNotice): boolean =>
         !isShared(notice) || (leads ?? notice.record.alarm.severity === 'red');
@@ -104,7 +104,7 @@ export function alarmWatch(parts: WatchParts): AlarmWatch {
   };
 }
 
-/** By the channel as the log has it: one that is changed begins anew. */
+/** Keyed by the read model's channel object, so editing a channel resets its state. */
 function channelHealths(parts: WatchParts) {
   const { log, nowMs } = parts;
   const tried = new WeakMap<AlarmChannel, ChannelHealth>();
@@ -112,7 +112,7 @@ function channelHealths(parts: WatchParts) {
   const lastOf = (channel: AlarmChannel): ChannelHealth =>
     tried.get(channel) ?? { sentAtMs: null, failure: null };
   return {
-    /** An obstacle counts from the moment it is there, not from the first alarm that it keeps away. */
+    /** A configuration problem counts from when it is first seen, not from the first alert that it blocks. */
     health(channel: AlarmChannel): ChannelHealth {
       const problem = obstacleOf(parts, channel);
       if (problem === null) {
@@ -123,13 +123,13 @@ function channelHealths(parts: WatchParts) {
       blockedSince.set(channel, sinceMs);
       return { ...lastOf(channel), failure: { sinceMs, lastMs: sinceMs, problem } };
     },
-    /** How an attempt has ended. */
+    /** Records the result of a delivery attempt. */
     note(channel: AlarmChannel, problem: string | null): void {
       const { sentAtMs, failure } = lastOf(channel);
       const lastMs = nowMs();
       if (problem === null) return void tried.set(channel, { sentAtMs: lastMs, failure: null });
       tried.set(channel, { sentAtMs, failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem } });
-      if (problem !== failure?.problem) log.warn({ channel: channel.name, problem }, 'alarms not sent');
+      if (problem !== failure?.problem) log.warn({ channel: channel.name, problem }, 'cannot send alerts');
     },
   };
 }
@@ -143,7 +143,7 @@ function historyFile({ layout, log }: Pick<WatchParts, 'layout' | 'log'>) {
   return {
     read: (): AlarmRecord[] => readSaved(path, recordsSchema) ?? [],
     write(records: readonly AlarmRecord[]): void {
-      // The figures of an alarm that stands, such as free space, change at each look. They are saved with the next change of its state.
+      // An active alert's parameters, such as free space, change on every poll. They are saved with its next state change.
       const states = JSON.stringify(
         records.map(({ alarm, ...state }) => [keyOf(alarm), alarm.severity, state]),
       );
@@ -151,7 +151,7 @@ function historyFile({ layout, log }: Pick<WatchParts, 'layout' | 'log'>) {
         if (states !== written) writeDurable(path, JSON.stringify(records));
         written = states;
       } catch (error) {
-        log.error({ error: (error as Error).message }, 'history of alarms not written'); // A full disk has to be told, too.
+        log.error({ error: (error as Error).message }, 'cannot save the alert history'); // Not fatal: a full disk must still be reported.
       }
     },
   };

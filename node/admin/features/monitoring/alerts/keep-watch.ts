@@ -1,8 +1,8 @@
 /** Feeds the watch of alarms and the plot of the queue from the gateway's status, whether or not anybody has the page open. */
 
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
+import { toldAlarms } from '#node/admin/features/monitoring/status/alarms.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import { askSources } from '#node/admin/server/api/alarm-source.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';

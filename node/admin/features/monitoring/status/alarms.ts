@@ -1,57 +1,20 @@
-/**
- * What is wrong with the gateway, from its status: words of a fixed list that the page turns into a sentence and into
- * what to do. Pure.
- */
+/** Derives alerts from the gateway's status. Pure. */
 
 import { seatsConcern } from '#domain/users/seats.ts';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
-import type { DirectoryConcern } from '#node/admin/features/users/directory-sync/directory-problems.ts';
+import { createAlert, type ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { needOf } from '#node/host/supervisor/process-table.ts';
-import type { AuthorityConcern } from '#projections/authorities.ts';
 import type { GatewayStatus } from './status-types.ts';
-import { type WebmailAlarm, webmailAlarms } from './webmail-alarms.ts';
+import { webmailAlarms } from './webmail-alarms.ts';
 
 const MEGABYTE = 1024 * 1024;
-const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten mails of the greatest size; time enough to make room.
-const QUEUE_OLD_MS = 60 * 60_000; // Greylisting is over by then (RFC 6647 §5), so it is a fault.
+const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.
+const QUEUE_OLD_MS = 60 * 60_000; // Longer than greylisting lasts (RFC 6647 §5).
 
-export type AlarmCode =
-  | 'process-down'
-  | 'process-starting'
-  | 'hsm-not-ready'
-  | 'setting-ignored'
-  | 'log-unreachable'
-  | 'log-damaged'
-  | 'log-not-writable'
-  | 'log-notice'
-  | ClusterAlarm
-  | 'engine-large'
-  | 'engine-down'
-  | 'gateway-twice'
-  | 'spool-nearly-full'
-  | 'mails-damaged'
-  | 'mails-held'
-  | 'keys-undecided'
-  | 'cloud-not-proven'
-  | AuthorityConcern['code']
-  | DirectoryConcern['code']
-  | 'approvals-waiting'
-  | 'certificate-ending'
-  | 'seats-nearly-taken'
-  | 'seats-exceeded'
-  | 'queue-stuck'
-  | 'mails-waiting'
-  | 'facts-waiting'
-  | 'mails-uncopied'
-  | 'spool-returning'
-  | 'gateway-leaving'
-  | 'possible-doubles'
-  | WebmailAlarm;
-
-/** Conditions of the cluster that are told as they are; `changes-stopped` is `log-not-writable`. */
+/** Cluster conditions that are also alert codes; `changes-stopped` is reported as `log-not-writable`. */
 type ClusterAlarm = Exclude<ClusterCondition, 'well' | 'alone' | 'changes-stopped'>;
 
-const CLUSTER_SEVERITY: Readonly<Record<ClusterAlarm, Alarm['severity']>> = {
+const CLUSTER_SEVERITY: Readonly<Record<ClusterAlarm, ToldAlarm['severity']>> = {
   'gateway-gone': 'amber',
   'witness-gone': 'amber',
   'one-copy': 'amber',
@@ -64,19 +27,10 @@ const CLUSTER_SEVERITY: Readonly<Record<ClusterAlarm, Alarm['severity']>> = {
 
 const isAlarm = (word: ClusterCondition): word is ClusterAlarm => Object.hasOwn(CLUSTER_SEVERITY, word);
 
-export interface Alarm {
-  readonly code: AlarmCode;
-  /** red: mail stands still or the record is in danger; amber: it will, or a person is asked for. */
-  readonly severity: 'red' | 'amber';
-  /** What the sentence names. */
-  readonly facts: Readonly<Record<string, string | number>>;
-}
-
-/** Worst first. */
-export function alarmsOf(status: GatewayStatus, nowMs: number): Alarm[] {
-  const alarms: Alarm[] = [];
-  const alarm = (severity: Alarm['severity'], code: AlarmCode, facts: Alarm['facts'] = {}): void =>
-    void alarms.push({ code, severity, facts });
+/** Critical ones first. */
+export function alarmsOf(status: GatewayStatus, nowMs: number): ToldAlarm[] {
+  const alarms: ToldAlarm[] = [];
+  const alarm = (...args: Parameters<typeof createAlert>): void => void alarms.push(createAlert(...args));
   for (const { name, state, detail } of status.processes) {
     if (state === 'down') {
       alarm(needOf(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
@@ -118,11 +72,10 @@ export function alarmsOf(status: GatewayStatus, nowMs: number): Alarm[] {
   if (status.ending) {
     const { count, name, endsAtMs } = status.ending;
     const severity = endsAtMs < nowMs ? 'red' : 'amber';
-    alarm(severity, 'certificate-ending', {
-      count,
-      what: name,
-      day: new Date(endsAtMs).toISOString().slice(0, 10),
-    });
+    const day = new Date(endsAtMs).toISOString().slice(0, 10);
+    const alert = createAlert(severity, 'certificate-ending', { count, what: name, day });
+    // A TLS server's certificate is named after its setting, and is replaced on another page.
+    alarms.push(name.endsWith('.tlsCertificate') ? { ...alert, page: '/system/certificates' } : alert);
   }
   if (status.approvalsWaiting > 0) alarm('amber', 'approvals-waiting', { count: status.approvalsWaiting });
   const seats = seatsConcern(status.seats);
@@ -158,13 +111,20 @@ export function alarmsOf(status: GatewayStatus, nowMs: number): Alarm[] {
     alarm('amber', 'possible-doubles', { count: copies.possibleDoubles });
   }
   if (status.webmail) alarms.push(...webmailAlarms(status.webmail, nowMs));
-  return alarms.sort((a, b) => Number(a.severity === 'amber') - Number(b.severity === 'amber'));
+  return alarms.sort(criticalFirst);
 }
+
+/** Includes the alerts that features have reported. Critical ones first. */
+export const toldAlarms = (status: GatewayStatus, nowMs: number): ToldAlarm[] =>
+  [...alarmsOf(status, nowMs), ...status.topicAlarms].sort(criticalFirst);
+
+const criticalFirst = (a: ToldAlarm, b: ToldAlarm): number =>
+  Number(a.severity === 'amber') - Number(b.severity === 'amber');
 
 /** Senders get 452. */
 const isFull = ({ spool }: GatewayStatus): boolean => spool.freeBytes < spool.freeBytesMin;
 
-/** Whether the gateway accepts mail and finishes it: what a load balancer asks. Without a quorum it does, under the last rules. */
+/** Whether the gateway accepts and processes mail, for load balancers. It does so without a quorum too, using the last known policy. */
 export function isReady(status: GatewayStatus): boolean {
   const up = status.processes
     .filter(({ name }) => needOf(name) === 'accept')

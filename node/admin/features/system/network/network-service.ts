@@ -1,8 +1,10 @@
 /** This machine's network: through the privileged part where the gateway's unit names its socket, else only read. */
+
 import { randomUUID } from 'node:crypto';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
+import { createAlert } from '#node/admin/server/api/alarm-source.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { type NetworkKeeper, networkKeeper, type Trials } from '#node/host/network/network-port.ts';
 import { type NetworkState, readNetwork } from '#node/host/network/read-network.ts';
@@ -125,16 +127,5 @@ export const networkAlarms =
   (keeper: NetworkKeeper | null): AlarmSource =>
   async () => {
     if ((await trialsOf(keeper)).trial === null) return [];
-    const sentence =
-      'a change of the network is being tried, and is undone unless you keep it: sealgate network keep';
-    return [
-      {
-        code: 'network-trial',
-        severity: 'amber',
-        facts: {},
-        sentence,
-        page: '/system/network',
-        of: 'gateway',
-      },
-    ];
+    return [createAlert('amber', 'network-trial')];
   };

@@ -1,7 +1,8 @@
 /** Carries out the standing orders that are due, and tells of those that fail. */
+
 import { randomUUID } from 'node:crypto';
 import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
-import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
+import { type AlarmSource, createAlert } from '#node/admin/server/api/alarm-source.ts';
 import { AcmeError } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';
@@ -73,10 +74,5 @@ export const renewalAlarms =
   () =>
     SERVERS.flatMap((name) => {
       const problem = activeOrder(deps, name)?.problem;
-      if (!problem) return [];
-      const sentence = `no certificate for ${name} by ACME: ${problem}; see sealgate system certificates`;
-      const page = '/system/certificates';
-      return [
-        { code: 'acme-failed', severity: 'amber', facts: { name, problem }, sentence, page, of: 'gateway' },
-      ];
+      return problem ? [createAlert('amber', 'acme-failed', { name, problem })] : [];
     });

@@ -1,6 +1,8 @@
-/** The alarm of an upgrade that has stopped at a fault. */
+/** The alert for an upgrade that has stopped on an error. */
+
 import { turnOf } from '#domain/cluster/upgrade.ts';
 import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
+import { createAlert } from '#node/admin/server/api/alarm-source.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export const upgradeAlarms =
@@ -10,17 +12,5 @@ export const upgradeAlarms =
     const name = turnOf(last)?.name;
     if (last?.state !== 'stopped' || name === undefined) return [];
     const { version, step, cause } = last;
-    const sentence = `the upgrade to ${version} has stopped at ${name}, step ${step}: ${cause}; mend that, then: sealgate cluster upgrade --go-on (or --cancel) --reason TEXT`;
-    const facts = { version, name, step, cause };
-    return [
-      {
-        code: 'upgrade-stopped',
-        severity: 'amber',
-        facts,
-        sentence,
-        page: '/cluster',
-        of: 'cluster',
-        isUrgent: true,
-      },
-    ];
+    return [createAlert('amber', 'upgrade-stopped', { version, name, step, cause })];
   };

@@ -1,9 +1,8 @@
 /** How the gateways are, for an upgrade: this one by its status, the others by their own word, through `peer`. */
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { isReady } from '#node/admin/features/monitoring/status/alarms.ts';
+import { isReady, toldAlarms } from '#node/admin/features/monitoring/status/alarms.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import { toldAlarms } from '#node/admin/features/monitoring/status/told-alarms.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type SeenMember, seenMembers } from '#node/cluster/membership/member/seen-members.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
-import { askSources, type ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
+import { askSources, createAlert, type ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
@@ -24,7 +24,9 @@ it('links every alarm to a page that is there', () => {
       .join('');
   const routes = textOf('admin-ui/src/**/*{router,routes}.{ts,tsx}');
   const pages = [
-    ...textOf('node/admin/{server,features}/**/*.ts').matchAll(/(?:\bpage: |\bown\(|\bshared\()('\/[^']*')/g),
+    ...textOf('node/admin/{server,features}/**/*.ts').matchAll(
+      /(?:\bpage: |\blocal\(|\bshared\()('\/[^']*')/g,
+    ),
   ];
   assert.ok(pages.length > 40, 'this test sees nothing');
   assert.deepEqual(
@@ -46,4 +48,21 @@ it('names the owner of a certificate only to whoever may list certificates', asy
     assert.match(seen, /keys-undecided/);
     assert.equal(/anna@|bob@/.test(seen), role === 'ca-operator');
   }
+});
+
+it('builds the English text from the catalogue, with the plural form and the command', () => {
+  assert.match(
+    createAlert('amber', 'mails-held', { count: 1 }).sentence,
+    /^1 quarantined message needs .* Command: sealgate quarantine list$/,
+  );
+  const { sentence, page, of } = createAlert('red', 'directory-stale', {
+    name: 'hq',
+    hours: 30,
+    why: '{{name}}',
+  });
+  assert.match(
+    sentence,
+    /^The directory hq has not responded for 30 h.*\(\{\{name\}\}\).* sealgate directories test hq$/,
+  );
+  assert.deepEqual([page, of], ['/people', 'cluster']);
 });

@@ -433,7 +433,7 @@ describe('mails', () => {
     );
     const status = await run('status');
     assert.equal(status.code, 1);
-    assert.match(status.out, /2 mails are held for a decision/);
+    assert.match(status.out, /2 quarantined messages need a decision/);
     const never = rows.find((row) => row.recipients.includes('never@partner.example'))!;
     assert.match(
       await good(run('queue', 'held')),

@@ -134,7 +134,11 @@ describe('health in a cluster', () => {
     for (const cluster of [degraded['one-copy'], single]) {
       const status = statusOf(cluster);
       const alarms = alarmsOf({ ...status, log: { ...status.log, notice } }, Date.now());
-      assert.deepEqual(alarms.at(-1), { code: 'log-notice', severity: 'amber', facts: { notice } });
+      const { code, severity, facts } = alarms.at(-1)!;
+      assert.deepEqual(
+        { code, severity, facts },
+        { code: 'log-notice', severity: 'amber', facts: { notice } },
+      );
     }
   });
 
