@@ -79,7 +79,7 @@ export const followedServersSchema = z
       .max(300)
       .regex(
         /^(?:\[[0-9a-f:.]+\]|[^\s/?#@:,;[\]]+)(?::\d{1,5})?$/i,
-        'the name of a server alone, as dc1.berlin.example.org',
+        'a host name only, such as dc1.berlin.example.org',
       ),
   )
   .max(FOLLOWED_MAX)
@@ -93,7 +93,7 @@ export const directorySchema = z.strictObject({
       z
         .string()
         .max(500)
-        .regex(/^ldaps?:\/\/[^\s/?#@]+$/, 'ldaps:// and the name of the server'),
+        .regex(/^ldaps?:\/\/[^\s/?#@]+$/, 'ldaps:// followed by the host name'),
     )
     .min(1)
     .max(SERVERS_MAX),

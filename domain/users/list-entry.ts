@@ -123,7 +123,7 @@ export function packed(entries: readonly ListEntry[], bytesMax: number): PackedE
 export function unpacked({ texts, entries }: PackedEntries): ListEntry[] {
   const textAt = (place: number): string => {
     const found = texts[place];
-    if (found === undefined) throw new Error('an entry names a text that is not there');
+    if (found === undefined) throw new Error('an entry refers to a missing string');
     return found;
   };
   return entries.map(({ name, also = [], attributes: pairs = [], groups = [] }) => {

@@ -56,7 +56,7 @@ it('loses and refuses nothing, and writes no newer form before the last gateway 
     await upgrade(gateway);
     await assert.rejects(
       writeNew(first, 20),
-      /gw-3 \(.*would not read it \(format 3 of the log\): upgrade all gateways/,
+      /gw-3 \(.*cannot read this change \(event log format 3\): upgrade all gateways/,
     );
     const { progress } = await stage.cluster.status(gateway);
     assert.ok(

@@ -15,7 +15,7 @@ const word = z
   .trim()
   .min(1)
   .max(320)
-  .regex(/^[^\s\p{Cc}]*$/u, 'one word, without spaces');
+  .regex(/^[^\s\p{Cc}]*$/u, 'a single word without spaces');
 const host = word.regex(/^[a-z0-9.:-]+$/i, 'a host name or an IP address');
 const port = z.number().int().min(1).max(65_535);
 const server = { host, port, tls: z.enum(['none', 'opportunistic', 'mandatory', 'verified']) };
@@ -55,11 +55,11 @@ export const answersSchema = z.strictObject({
         organization: z
           .string()
           .trim()
-          .regex(/^\P{Cc}{1,56}$/u, 'a name of 56 characters at most'), // With " Mail CA" it is a common name.
-        country: z.string().regex(/^[A-Z]{2}$/, 'two capital letters, as NL'),
+          .regex(/^\P{Cc}{1,56}$/u, 'a name of at most 56 characters'), // With " Mail CA" it is a common name.
+        country: z.string().regex(/^[A-Z]{2}$/, 'two capital letters, such as NL'),
         crlUrl: word.regex(
           /^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i,
-          'an address that begins with http:// and ends with .crl',
+          'a URL that starts with http:// and ends with .crl',
         ),
       }),
       z.strictObject({ kind: z.literal('import') }),

@@ -7,9 +7,9 @@ const EXPECTED: Readonly<Record<string, string>> = {
   number: 'a number is expected',
   int: 'a whole number is expected',
   boolean: 'true or false is expected',
-  array: 'a list is expected (each entry in a line of its own behind a hyphen)',
-  object: 'names with values below are expected',
-  record: 'names with values below are expected',
+  array: 'a list is expected (one entry per line, each starting with a hyphen)',
+  object: 'a mapping of keys to values is expected',
+  record: 'a mapping of keys to values is expected',
 };
 
 /** `written` is what stands there. The password of a URL is never repeated. */
@@ -24,7 +24,7 @@ export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string 
   )
     return `write ${value} without quotes`;
   if (issue.code === 'invalid_value')
-    return `${shown(value)} is none of ${issue.values.map((allowed) => String(allowed)).join(', ')}`;
+    return `${shown(value)} is not one of ${issue.values.map((allowed) => String(allowed)).join(', ')}`;
   if (issue.code === 'too_small' && issue.minimum === 1 && issue.origin !== 'number') return 'is empty';
   const setting = issue.path.findLast((step) => typeof step === 'string') ?? '';
   if (issue.code === 'too_big' && issue.origin === 'number' && issue.inclusive)
@@ -37,8 +37,8 @@ export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string 
   const expected = quantity
     ? `${quantity} is expected`
     : (EXPECTED[issue.expected] ?? `${issue.expected} is expected`);
-  if (value === null) return `${expected}; nothing stands here (what begins with # is a comment)`;
-  if (issue.expected === 'string') return `${expected}, and YAML reads this otherwise: put it in quotes`;
+  if (value === null) return `${expected}; the value is empty (# starts a comment)`;
+  if (issue.expected === 'string') return `${expected}, but YAML reads this as another type: put it in quotes`;
   const colon = /^([\w.]+)[: ](?!\/\/)\s*(\S.*)$/.exec(typeof value === 'string' ? value : '');
   if (colon && issue.expected === 'object')
     return `${expected}, not ${shown(value)}: a colon and a space are missing (\`${colon[1]}: ${colon[2]}\`)`;
@@ -47,5 +47,5 @@ export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string 
 
 function shown(value: unknown): string {
   if (Array.isArray(value)) return 'a list';
-  return typeof value === 'object' && value !== null ? 'names with values' : `'${String(value)}'`;
+  return typeof value === 'object' && value !== null ? 'a mapping' : `'${String(value)}'`;
 }

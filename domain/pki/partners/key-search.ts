@@ -23,7 +23,7 @@ const patterns = z
 
 const common = {
   /** What the trace and the log call it; each source has a name of its own. */
-  name: z.string().regex(/^[^\p{Cc}\u2028\u2029]{1,60}$/u, 'a name of one line'),
+  name: z.string().regex(/^[^\p{Cc}\u2028\u2029]{1,60}$/u, 'a single-line name'),
   /** Whom it can know; empty: everybody. */
   addresses: patterns.default([]),
   /** Its word is enough. Otherwise a certificate needs a path to a trusted authority, an OpenPGP key an operator. */
@@ -34,7 +34,7 @@ const server = (scheme: string) =>
   z
     .string()
     .max(500)
-    .regex(new RegExp(`^${scheme}://[^\\s/?#@]+/?$`), 'the address of a server, without a path');
+    .regex(new RegExp(`^${scheme}://[^\\s/?#@]+/?$`), 'a server URL without a path');
 
 /** PEM; whom the server's certificate must be from, where that is no public authority. */
 const authority = z.string().max(100_000).nullable().default(null);

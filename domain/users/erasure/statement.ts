@@ -2,54 +2,54 @@
 import type { ErasedKind, Remaining, RemainingKind } from './erasure.ts';
 
 const ERASED_TEXTS: Readonly<Record<ErasedKind, string>> = {
-  seat: 'the seat, with the name',
-  request: 'the request for a certificate to another authority',
-  deputy: 'appointments of or as a deputy',
-  assignment: 'assignments of keys to addresses',
-  'own-certificate': 'certificates of our own authority, revoked if still valid',
+  seat: 'the seat and the user\'s name',
+  request: 'the certificate request to an external CA',
+  deputy: 'delegations from or to the address',
+  assignment: 'key assignments',
+  'own-certificate': 'certificates from the internal CA, revoked if still valid',
   certificate: 'other certificates',
   'openpgp-key': 'public OpenPGP keys',
   'private-key': 'private keys',
-  profile: 'what was learnt or chosen about the mail program',
-  'pdf-password': 'passwords of PDFs',
-  mailbox: 'the webmail account, with its key and its letters',
+  profile: 'the learnt or configured mail client profile',
+  'pdf-password': 'PDF passwords',
+  mailbox: 'the webmail account, with its key and messages',
   'list-row': 'rows of imported lists',
   'data-key': 'data keys, without which the secrets in the log cannot be decrypted',
 };
 
 const REMAINING_TEXTS: Readonly<Record<RemainingKind, (count: number, names: string) => string>> = {
   log: () =>
-    'The log keeps its events, and this statement. The address, names, certificates, public keys, rows of lists and reasons stay readable there, in its snapshots and in its exports.',
+    'The event log keeps its events and this statement. The address, names, certificates, public keys, list rows and reasons remain readable in the log, its snapshots and its exports.',
   backups: () =>
-    'Backups and other copies of a data folder from before now still hold the data keys. After restoring one, erase the address again.',
+    'Existing backups and other copies of a data folder still contain the data keys. After restoring one, erase the address again.',
   traces: (days) =>
-    `Traces name the address as sender or recipient. They can be searched for ${days} days; their files stay until newer traces displace them. The system's journal, alarms and their history, reports of imports, and encrypted files of delivered mails that are not yet written over may name it, too.`,
-  decisions: (days) => `Encrypted records of decisions about mails stay for up to ${days} days.`,
+    `Traces name the address as sender or recipient. They can be searched for ${days} days; their files stay until newer traces displace them. The address may also appear in the system journal, in alerts and their history, in import reports, and in encrypted files of delivered messages that have not been overwritten yet.`,
+  decisions: (days) => `Encrypted policy decision records are kept for up to ${days} days.`,
   memory: () =>
-    'A key that was in use may stay in the memory of a gateway until it restarts. It is not used any more.',
+    'A key that was in use may stay in the memory of a gateway until it restarts. It is no longer used.',
   cluster: () =>
-    'A gateway that is away deletes the data keys when it is back; a removed one never does. The files of etcd keep them, encrypted, until etcd reuses the space.',
+    'A gateway that is offline deletes the data keys when it reconnects; a removed gateway never does. The etcd files keep them, encrypted, until etcd reuses the space.',
   'webmail-servers': () =>
-    'A webmail server deletes the letters when it is told, which is tried for 90 days. It keeps an empty mailbox without the address.',
+    'A webmail server deletes the messages when it receives the request, which is retried for 90 days. It keeps an empty mailbox without the address.',
   'mailbox-lock': () =>
-    'The log keeps the key of the mailbox under each password that the gateway made for it. Whoever knows one and has a copy of the letters can read them.',
+    'The event log keeps the mailbox key, encrypted with each password that the gateway generated for it. Anyone who has one of these passwords and a copy of the messages can read them.',
   'waiting-mail': (count) =>
-    `Mails from or to the address that wait in a queue or are held are not deleted (${count} found).`,
+    `Queued or quarantined messages from or to the address are not deleted (${count} found).`,
   'hsm-key': (count, names) =>
-    `Private keys in a hardware security module (${count}) are not used any more, but not destroyed. Destroy them there: ${names}`,
+    `Private keys in a hardware security module (${count}) are no longer used, but have not been destroyed. Destroy them there: ${names}`,
   'exported-key': (count) =>
     `Private keys that were exported or imported (${count}) may have copies elsewhere.`,
   'shared-key': (count) =>
-    `Certificates and keys that also serve another address (${count}) stay for that one.`,
+    `Certificates and keys that also serve another address (${count}) are kept for that address.`,
   'blocked-key': (count) =>
-    `Revoked or distrusted certificates and keys (${count}) stay, so that they are not accepted again.`,
+    `Revoked or distrusted certificates and keys (${count}) are kept so that they are not accepted again.`,
   'foreign-certificate': (count) =>
-    `OpenPGP keys of ours and certificates of other authorities (${count}) are not revoked: partners may go on encrypting to them.`,
+    `Our OpenPGP keys and certificates from external CAs (${count}) are not revoked: external users may continue to encrypt to them.`,
   'partner-password': (count) =>
-    `Passwords for PDFs that this person sent (${count}) are the partners', and stay with the sender's address.`,
+    `Passwords for PDFs that this user sent (${count}) belong to the recipients and remain linked to the sender's address.`,
   directory: (_, names) =>
-    `A connected directory, or the row of another address, still has this one: ${names}. Delete it there.`,
-  rules: () => 'The rules name the address. They are not changed.',
+    `A connected directory, or the row of another address, still lists this address: ${names}. Delete it there.`,
+  rules: () => 'The rules mention the address. They are not changed.',
 };
 
 /** What follows for mail. */
@@ -57,12 +57,12 @@ export type Consequence = 'old-mail' | 'no-seat' | 'no-key' | 'old-letters';
 
 export const CONSEQUENCES: Readonly<Record<Consequence, string>> = {
   'old-mail':
-    'Mail that is encrypted to these private keys can never be decrypted here again, also mail that still arrives.',
-  'no-seat': 'Mail from this address is not signed any more, until an operator adds the person again.',
+    'Mail that is encrypted to these private keys can never be decrypted here again, including mail that arrives later.',
+  'no-seat': 'Mail from this address is no longer signed until an operator adds the user again.',
   'no-key':
-    'Mail to this address has no key any more. The rules decide what happens, and may let it leave unencrypted. A key that comes with a mail is learnt again.',
+    'There is no longer a key for this address. The rules decide what happens to mail for it, and may send it unencrypted. A key that arrives with a message is learnt again.',
   'old-letters':
-    'Nobody can look up the passwords of old PDFs or read the mailbox. The next mail makes new ones.',
+    'Nobody can look up the passwords of old PDFs or read the mailbox. The next message creates new ones.',
 };
 
 export const erasedLine = ({ kind, count }: { readonly kind: ErasedKind; readonly count: number }): string =>
@@ -81,7 +81,7 @@ export function statementOf(
   const others = goes.filter(({ kind }) => kind !== 'data-key');
   return [
     ...listed('Deleted from the disk of this gateway:', keys.map(erasedLine)),
-    ...listed('Taken out of use, and out of all lists:', others.map(erasedLine)),
+    ...listed('Deactivated and removed from all lists:', others.map(erasedLine)),
     ...listed('What remains:', remains.map(remainsLine)),
   ];
 }

@@ -26,13 +26,13 @@ export function decodeArmouredBody(body: string): ArmouredBody {
   if (checksum >= 0) base64 = base64.slice(0, Math.max(0, base64.length - CHECKSUM_PLACE) + checksum);
   const foreign = /[^A-Za-z0-9+/=\s]/.exec(base64);
   if (foreign)
-    return damaged(`it holds ${JSON.stringify(foreign[0])}, which belongs to no key or certificate`);
+    return damaged(`it holds ${JSON.stringify(foreign[0])}, which is not valid in a key or certificate`);
   const end = base64.indexOf('=');
   const padding = end < 0 ? '' : base64.slice(end);
   if (/^=(?:3D|\s*[A-Za-z0-9+/])/i.test(padding)) {
-    return damaged('"=" stands in it as "=3D" or at the end of lines, as in the source of a mail');
+    return damaged('it is quoted-printable encoded ("=3D", or "=" at line ends), as in a raw message');
   }
-  if (/[^=\s]/.test(padding)) return damaged('something stands behind its end');
+  if (/[^=\s]/.test(padding)) return damaged('there is data after its end');
   return { ok: true, octets: Buffer.from(base64, 'base64') };
 }
 

@@ -68,17 +68,17 @@ const store = (name: string, begins: string | Buffer, reason: string, at = 0): F
 };
 
 const TO_PKCS12 =
-  'make a PKCS#12 of it: keytool -importkeystore -srckeystore FILE -destkeystore keys.p12 -deststoretype PKCS12';
+  'convert it to PKCS#12: keytool -importkeystore -srckeystore FILE -destkeystore keys.p12 -deststoretype PKCS12';
 
 const STORES: readonly ForeignStore[] = [
   store('Java keystore (JKS)', Buffer.from('feedfeed', 'hex'), TO_PKCS12),
   store('Java keystore (JCEKS)', Buffer.from('cececece', 'hex'), TO_PKCS12),
   store('GnuPG keybox', 'KBXf', 'export the keys: gpg --export, or gpg --export-secret-keys', 8),
-  store('private key of gpg-agent', 'Key: (', 'export it: gpg --export-secret-keys'),
-  store('private key of gpg-agent', '(21:protected-private-key', 'export it: gpg --export-secret-keys'),
-  store('serialized store of Windows (SST)', 'CERT', 'export as PKCS#7 (P7B) or PFX instead', 4),
-  store('keychain of macOS', 'kych', 'export the certificate from Keychain Access as .p12'),
-  store('database', 'SQLite format 3', 'a mail program keeps its keys in it: export them there'),
+  store('gpg-agent private key', 'Key: (', 'export it: gpg --export-secret-keys'),
+  store('gpg-agent private key', '(21:protected-private-key', 'export it: gpg --export-secret-keys'),
+  store('Windows serialised store (SST)', 'CERT', 'export as PKCS#7 (P7B) or PFX instead', 4),
+  store('macOS keychain', 'kych', 'export the certificate from Keychain Access as .p12'),
+  store('database', 'SQLite format 3', 'export the keys from the mail client that uses it'),
   store('ZIP archive', 'PK\x03\x04', 'unpack it first'),
 ];
 
@@ -112,10 +112,10 @@ export function readKeyFile(octets: Uint8Array): KeyFilePart[] {
 
 /** Blocks that people take for a key or certificate, and what they are. */
 const OTHERS: readonly (readonly [RegExp, string])[] = [
-  [/CERTIFICATE REQUEST$/, 'a request for a certificate: import what the authority answered to it'],
-  [/^(OPENSSH PRIVATE KEY|SSH2 .*)$/, 'a key for SSH, which mail has no use for'],
-  [/^PUBLIC KEY$/, 'a public key without a certificate: nobody can tell whose it is'],
-  [/^PGP (MESSAGE|SIGNED MESSAGE|SIGNATURE)/, 'a message or signature, no key'],
+  [/CERTIFICATE REQUEST$/, 'a certificate signing request: import the certificate that the CA issued for it'],
+  [/^(OPENSSH PRIVATE KEY|SSH2 .*)$/, 'an SSH key, which cannot be used for email'],
+  [/^PUBLIC KEY$/, 'a public key without a certificate: its owner cannot be determined'],
+  [/^PGP (MESSAGE|SIGNED MESSAGE|SIGNATURE)/, 'a message or signature, not a key'],
 ];
 
 function partOfBlock({ label, text, isWhole }: KeyBlock): KeyFilePart[] {

@@ -22,7 +22,7 @@ export function checkExtensions(settings: Settings): void {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     if (status === 0) continue;
-    const why = stderr.trim() || error?.message || 'it ended the trial';
+    const why = stderr.trim() || error?.message || 'the check process exited';
     throw new SettingsError(`${settingPlace(settings, ['extensions', i])}: ${why}`);
   }
 }

@@ -89,19 +89,19 @@ function roundTrip(cipher: AddedCipher, content: Buffer): string | null {
     ? content.length
     : content.length - (content.length % BLOCK_BYTES) + BLOCK_BYTES;
   if (sealed.length !== sizeBytes)
-    return `makes ${sealed.length} octets of ${content.length}, not ${sizeBytes}`;
+    return `turns ${content.length} bytes into ${sealed.length} instead of ${sizeBytes}`;
   if (content.length >= BLOCK_BYTES && sealed.includes(content.subarray(0, BLOCK_BYTES)))
     return 'does not encrypt';
   const tag = authenticated ? (encrypting as unknown as { getAuthTag(): Buffer }).getAuthTag() : null;
   if (tag !== null && tag.length !== BLOCK_BYTES)
-    return `has a tag of ${tag.length} octets, not ${BLOCK_BYTES}`;
+    return `has a tag of ${tag.length} bytes, not ${BLOCK_BYTES}`;
   const open = (withTag: Buffer | null): Buffer => {
     const decrypting = cipher.decrypt(key, nonce, null);
     if (withTag !== null) decrypting.setAuthTag(withTag);
     return Buffer.concat([decrypting.update(sealed), decrypting.final()]);
   };
   if (!open(tag).equals(content)) return 'does not decrypt what it encrypted';
-  return tag !== null && opensWithWrongTag(open, tag) ? 'takes a wrong tag for a right one' : null;
+  return tag !== null && opensWithWrongTag(open, tag) ? 'accepts an invalid tag' : null;
 }
 
 function opensWithWrongTag(open: (tag: Buffer) => Buffer, tag: Buffer): boolean {
@@ -123,7 +123,7 @@ export async function loadExtensions(extensions: ExtensionSettings): Promise<voi
     try {
       const extension = readExtension(await moduleIn(file, sha256));
       for (const cipher of extension.contentCiphers ?? []) {
-        if (knownCapability(cipher.oid)) throw new ExtensionError(`the gateway has ${cipher.oid} already`);
+        if (knownCapability(cipher.oid)) throw new ExtensionError(`${cipher.oid} is already built in`);
         addCipher(cipher);
       }
       for (const profile of extension.profiles ?? []) add(profile);
@@ -138,7 +138,7 @@ async function moduleIn(file: string, sha256: string): Promise<unknown> {
   const sum = createHash('sha256').update(source).digest('hex');
   if (sum !== sha256.toLowerCase())
     throw new ExtensionError(
-      `its SHA-256 is ${sum}, another one than sealgate.yaml says: look at the file before you trust it`,
+      `its SHA-256 is ${sum}, which does not match sealgate.yaml: review the file before you trust it`,
     );
   const made: { default?: unknown } = await import(
     `data:text/javascript;base64,${source.toString('base64')}`
@@ -151,7 +151,7 @@ function add({ name, algorithms }: AddedProfile): void {
     const known = knownCapability(word);
     if (known) return known;
     if (addedCipher(word) === null)
-      throw new ExtensionError(`the profile ${name} names ${word}, which nobody knows here`);
+      throw new ExtensionError(`the profile ${name} names ${word}, which is unknown`);
     return readAlgorithm(new BerCursor(encodeDer(algorithm(word, 'absent'))));
   });
   addProfile(name, capabilities);

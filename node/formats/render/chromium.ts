@@ -90,7 +90,7 @@ export async function printOnce(
   try {
     const { pdf, scale } = await printPage(tools, request);
     const pages = readPages(pdf, PAGES_MAX);
-    if (pages === null) return { kind: 'failed', why: 'the browser made a PDF that cannot be read' };
+    if (pages === null) return { kind: 'failed', why: 'the browser produced an unreadable PDF' };
     return { kind: 'printed', pages, scale };
   } catch (error) {
     return {

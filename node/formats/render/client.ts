@@ -25,9 +25,9 @@ export function renderClient(layout: Layout): PrintPages {
       const pages = foreignPagesSchema.safeParse(end.pages);
       return pages.success && end.scale >= 1
         ? { kind: 'printed', pages: pages.data, scale: end.scale }
-        : { kind: 'failed', why: 'pages that cannot be used' };
+        : { kind: 'failed', why: 'unusable pages' };
     } catch (error) {
-      return { kind: 'failed', why: `the process render: ${(error as Error).message.slice(0, 100)}` };
+      return { kind: 'failed', why: `render process: ${(error as Error).message.slice(0, 100)}` };
     }
   };
 }

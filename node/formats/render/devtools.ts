@@ -33,7 +33,7 @@ export class DevTools {
     this.#out = out;
     out.on('error', (error) => this.end(error));
     input.on('error', (error) => this.end(error));
-    input.on('close', () => this.end(new Error('the browser has gone')));
+    input.on('close', () => this.end(new Error('the browser exited')));
     input.on('data', (piece: Buffer) => this.#receive(piece));
   }
 
@@ -70,7 +70,7 @@ export class DevTools {
     }
     if (rest.length > 0) this.#pieces.push(rest);
     this.#sizeBytes += rest.length;
-    if (this.#sizeBytes > MESSAGE_BYTES_MAX) this.end(new Error('a message without end'));
+    if (this.#sizeBytes > MESSAGE_BYTES_MAX) this.end(new Error('DevTools message too large'));
   }
 
   #dispatch(text: string): void {
@@ -78,7 +78,7 @@ export class DevTools {
     try {
       message = JSON.parse(text) as Message;
     } catch {
-      this.end(new Error('a message that is none'));
+      this.end(new Error('invalid DevTools message'));
       return;
     }
     if (message.id === undefined) {

@@ -138,7 +138,7 @@ async function readPdf(tools: DevTools, { page }: PrintRequest, scale: number): 
     const octets = Buffer.from(piece.data, piece.base64Encoded ? 'base64' : 'latin1');
     pieces.push(octets);
     sizeBytes += octets.length;
-    if (sizeBytes > PDF_BYTES_MAX) throw new Error('a PDF without end');
+    if (sizeBytes > PDF_BYTES_MAX) throw new Error('PDF too large');
     if (piece.eof) return Buffer.concat(pieces);
   }
 }

@@ -40,7 +40,7 @@ const PROBE: PrintRequest = {
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const { render } = settings;
-  if (!render) throw new Error('there is no `render` in the settings');
+  if (!render) throw new Error('`render` is not configured');
   const confinement = detectConfinement();
   /** Chromium's own sandbox needs what some systems and containers do not give. */
   const sandboxed = (async () => {
@@ -61,7 +61,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     const request = requestSchema.parse(params);
     const sandbox = await sandboxed;
     if (running >= BROWSERS_MAX) {
-      if (waiting.length >= WAITING_MAX) return { kind: 'failed', why: 'too many mails for the browser' };
+      if (waiting.length >= WAITING_MAX) return { kind: 'failed', why: 'too many messages waiting for the browser' };
       await new Promise<void>((resolve) => waiting.push(resolve));
     }
     running += 1;

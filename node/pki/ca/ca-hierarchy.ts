@@ -75,7 +75,7 @@ export async function ensureAuthority(
     if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
   }
   const created = await readAuthority(ports);
-  if (!created) throw new Error('the authority that was just recorded is not in its stream');
+  if (!created) throw new Error('the CA that was just recorded is missing from its stream');
   return created;
 }
 

@@ -65,8 +65,8 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
     }
   };
   const running = [
-    repeat(renew, RENEW_MS, 'certificates, keys and lists not renewed'),
-    repeat(reissue, POLL_MS, 'certificates not issued anew'),
+    repeat(renew, RENEW_MS, 'could not renew certificates, keys and CRLs'),
+    repeat(reissue, POLL_MS, 'could not reissue certificates'),
   ];
   return async () => {
     stopped.abort();

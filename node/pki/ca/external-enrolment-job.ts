@@ -47,7 +47,7 @@ export function startExternalEnrolment(options: ExternalCertificatesOptions): ()
   };
   run().catch((error: Error) => {
     if (!signal.aborted)
-      options.log.error({ error: error.message }, 'other authorities are not asked any more');
+      options.log.error({ error: error.message }, 'certificate requests to external CAs have stopped');
   });
   return () => stopped.abort();
 }
@@ -73,10 +73,10 @@ export async function enrolDuePeople(
         { address, name, keepsRefusedKey: true },
         meta,
       );
-      if (end.kind === 'refused') log.warn({ address, url, why: end.why }, 'certificate refused');
+      if (end.kind === 'refused') log.warn({ address, url, why: end.why }, 'certificate request rejected');
       if (end.kind !== 'waits' || end.why === '') continue;
       silent.add(url);
-      log.warn({ url, why: end.why }, 'another authority issues nothing now');
+      log.warn({ url, why: end.why }, 'external CA is unavailable');
     } catch (error) {
       if (signal.aborted) return;
       log.warn({ address, url, error: (error as Error).message }, 'certificate not requested');

@@ -211,10 +211,10 @@ function readIssued(
   const all = readableCertificates(certificates);
   const own = all.find((certificate) => matchesCsr(request, certificate));
   const unusable = (why: string) => ({ kind: 'useless', why }) as const;
-  if (!own) return unusable('it sent a certificate for another key');
-  if (!bindsAddress(own, address)) return unusable(`its certificate does not name ${address}`);
-  if (isCa(own) || !allowsMailUsage(own, 'sign')) return unusable('its certificate is not for signing mail');
-  if (own.notAfterMs <= atMs) return unusable('its certificate has ended already');
+  if (!own) return unusable('the CA returned a certificate for a different key');
+  if (!bindsAddress(own, address)) return unusable(`the issued certificate does not contain ${address}`);
+  if (isCa(own) || !allowsMailUsage(own, 'sign')) return unusable('the issued certificate is not valid for signing email');
+  if (own.notAfterMs <= atMs) return unusable('the issued certificate has already expired');
   return { kind: 'good', own, above: issuerChain(own, all).filter(isCa) };
 }
 

@@ -56,7 +56,7 @@ export async function generateKey(
     : generateSealed(ports, algorithm, owner, place));
   const { publicKey, ...kept } = created;
   if (keyStream(created.keyId) !== stream)
-    throw new Error('the keys process named the key otherwise than its stream');
+    throw new Error('the key id from the keys process does not match its stream');
   const facts: KeyFacts = {
     technology: 'smime',
     usage,

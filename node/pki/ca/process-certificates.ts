@@ -84,7 +84,7 @@ export function startCertificateIssuer(
     busy = true;
     running = poll()
       .catch((error: Error) =>
-        log.warn({ error: error.message }, 'certificate for the gateway itself not made'),
+        log.warn({ error: error.message }, 'could not issue a certificate for the gateway'),
       )
       .finally(() => {
         busy = false;

@@ -19,7 +19,7 @@ export interface ServerCertificatesOptions extends RequestPorts {
 export function startServerCertificates(options: ServerCertificatesOptions): () => void {
   const { ports, hostname, folders, log, nowMs } = options;
   if (!isHostName(hostname)) {
-    log.warn({ hostname }, 'no certificate for STARTTLS is made: not a host name');
+    log.warn({ hostname }, 'no STARTTLS certificate issued: invalid host name');
     return () => {};
   }
   const requested = folders.map((folder) => ({

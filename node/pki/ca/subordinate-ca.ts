@@ -69,7 +69,7 @@ export async function installAuthority(
   const { state, version } = await readIssuing(ports);
   const found = matchRequest(state.requests, certificates);
   if (!found) {
-    const why = 'None of these certificates answers a request of this gateway: their keys are others.';
+    const why = 'None of these certificates matches the key of a CSR from this gateway.';
     return { kind: 'refused', why };
   }
   const { own, waiting } = found;
@@ -79,7 +79,7 @@ export async function installAuthority(
     return { kind: 'refused', why: `The certificate cannot be used: ${breaches.join('; ')}.` };
   if (!above.at(-1)?.isSelfIssued) {
     const name = nameText((above.at(-1) ?? own).issuer);
-    return { kind: 'refused', why: `The certificate of its issuer is missing: ${name}. Add it to the file.` };
+    return { kind: 'refused', why: `The issuer certificate is missing: ${name}. Add it to the file.` };
   }
   const { authorityId, keyId } = waiting;
   const purpose = 'people' as const;

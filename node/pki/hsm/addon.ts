@@ -44,14 +44,14 @@ export function buildAddon(): string {
   const folder = packageFolder();
   const headers = join(dirname(dirname(process.execPath)), 'include/node');
   if (!existsSync(join(headers, 'node_api.h')))
-    throw new AddonError(`the headers of Node are missing: there is no ${headers}/node_api.h`);
+    throw new AddonError(`the Node.js headers are missing: ${headers}/node_api.h not found`);
   const file = builtFile(folder);
   const draft = `${file}.${process.pid}`;
   try {
     mkdirSync(dirname(file), { recursive: true });
   } catch (error) {
     throw new AddonError(
-      `pkcs11js has to be compiled, and this user may not write there (${(error as Error).message}): run \`sealgate hsm build\` as the owner of the installed files`,
+      `pkcs11js has to be compiled, but this user has no write permission (${(error as Error).message}): run \`sealgate hsm build\` as the owner of the installed files`,
     );
   }
   const options = ['-shared', '-fPIC', '-O2', '-std=c++17', '-w'];
@@ -68,7 +68,7 @@ export function buildAddon(): string {
   });
   if (run.error)
     throw new AddonError(
-      `pkcs11js has to be compiled, and there is no C++ compiler (${run.error.message}): install one (Debian: apt-get install g++), then run \`sealgate hsm build\``,
+      `pkcs11js has to be compiled, but no C++ compiler was found (${run.error.message}): install one (Debian: apt-get install g++), then run \`sealgate hsm build\``,
     );
   if (run.status !== 0) throw new AddonError(`the compiler failed: ${run.stderr.split('\n')[0]}`);
   renameSync(draft, file);

@@ -12,11 +12,11 @@ import { HsmError } from './port.ts';
 /** Shorter than what the callers of `keys` wait: they shall hear what is missing. */
 const RESTART_WAIT_MS = 5_000;
 
-const unavailable = (): HsmError => new HsmError('unavailable', 'the hsm process does not answer');
+const unavailable = (): HsmError => new HsmError('unavailable', 'the hsm process is not responding');
 const noGateway = (): HsmError =>
   new HsmError(
     'unavailable',
-    'the hsm process does not answer: see `sealgate status`, and start the gateway',
+    'the hsm process is not responding: check `sealgate status` and start the gateway',
   );
 
 export function hsmClient(

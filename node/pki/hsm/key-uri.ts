@@ -25,7 +25,7 @@ export const keyUri = ({ token, serial, id }: { token: string; serial: string; i
 
 /** `malformed` when it is no such URI, or names no key. */
 export function parseKeyUri(uri: string): KeyName {
-  const wrong = (): HsmError => new HsmError('malformed', 'this is no pkcs11: URI of a private key');
+  const wrong = (): HsmError => new HsmError('malformed', 'not a pkcs11: URI of a private key');
   const path = /^pkcs11:([^?#]*)/.exec(uri)?.[1];
   if (path === undefined) throw wrong();
   const attributes = new Map<string, Buffer>();

@@ -24,7 +24,7 @@ export const keysCaller = <Method extends string>(
   retryingClient(
     socketPath,
     restartWaitMs,
-    (problem) => new KeysError('unavailable', `the keys process does not answer: ${problem}`),
+    (problem) => new KeysError('unavailable', `the keys process is not responding: ${problem}`),
   );
 
 export function keysClient(layout: Layout, restartWaitMs: number = RESTART_WAIT_MS): KeysClient {

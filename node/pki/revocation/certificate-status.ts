@@ -116,7 +116,7 @@ export async function certificateStatus(
   const urls = crlUrlsOf(certificate);
   const { ocspUrls } = certificate.extensions;
   if (urls.length + ocspUrls.length === 0) {
-    const why = 'the certificate names no list and no responder';
+    const why = 'the certificate has no CRL or OCSP URL';
     const hasList = ports.local.of(issuer.subject.key).length > 0;
     return { kind: 'unknown', why, noSource: true, ...(!hasList && { forAllOfIssuer: true }) };
   }
@@ -138,7 +138,7 @@ export async function certificateStatus(
   const untilMs = ports.responders.goodUntil(certificate, issuer);
   if (untilMs > ports.nowMs()) return { kind: 'good', untilMs };
   const problems = [...reasons, ...ports.lists.problems(urls)];
-  const why = problems.join('; ') || 'no current list speaks about the certificate';
+  const why = problems.join('; ') || 'no current CRL covers the certificate';
   return { kind: 'unknown', why, noSource: false };
 }
 
@@ -182,7 +182,7 @@ async function checkOcsp(
     const delegate = crlUrls.length === 0 ? null : await checkFetchedCrls(ports, pending, crlUrls);
     // One that names no list is vouched for by its short life (RFC 6960 §4.2.2.2.1).
     if (crlUrls.length > 0 && delegate?.kind !== 'good') {
-      reasons.push('it is not known whether the certificate of the responder is revoked');
+      reasons.push('the revocation status of the OCSP responder certificate is unknown');
       return null;
     }
   }

@@ -77,4 +77,4 @@ export function validateClient(
 }
 
 const unavailable = (): Error =>
-  Object.assign(new Error('the process validate does not answer'), { code: 'unavailable' });
+  Object.assign(new Error('the validate process is not responding'), { code: 'unavailable' });

@@ -151,5 +151,5 @@ const dueTime = ({ nextUpdateMs }: Crl, fetchedAtMs: number): number =>
 /** The list, or what is wrong with the octets. */
 function readable(bytes: Uint8Array): Crl | string {
   const crl = tryParse(() => readCrl(dersIn(bytes)[0] ?? bytes));
-  return crl instanceof X509Error ? `no revocation list: ${crl.message}` : crl;
+  return crl instanceof X509Error ? `not a CRL: ${crl.message}` : crl;
 }

@@ -69,7 +69,7 @@ export class KnownAuthorities {
     if (revoked) return { kind: 'revoked', ...revoked };
     const result = crlVerdict(own.list ? [own.list] : [], certificate, nowMs);
     if (result.kind !== 'unknown') return result;
-    return { kind: 'unknown', why: 'our own authority has no current revocation list', noSource: false };
+    return { kind: 'unknown', why: 'the internal CA has no current CRL', noSource: false };
   }
 
   /** Trust anchors, our own authorities, and those of others that nobody distrusts: who may have signed a list. */

@@ -34,7 +34,7 @@ export function localCrls(folder: string | null, log: Log, nowMs: () => number):
       const found = readdirSync(from, { withFileTypes: true }).filter((entry) => !entry.isDirectory());
       files = new Map(found.map(({ name }) => [name, readFile(join(from, name), files.get(name), log)]));
     } catch (error) {
-      log.warn({ folder: from, error: (error as Error).message }, 'folder of revocation lists not read');
+      log.warn({ folder: from, error: (error as Error).message }, 'could not read the CRL folder');
     }
   }
 
@@ -58,7 +58,7 @@ function readFile(path: string, before: CrlFile | undefined, log: Log): CrlFile 
     return { state, crl: readCrl(dersIn(octets)[0] ?? octets) };
   } catch (error) {
     if (!(error instanceof X509Error)) throw error;
-    log.warn({ path, problem: error.message }, 'not a revocation list');
+    log.warn({ path, problem: error.message }, 'not a CRL');
     return { state, crl: before?.crl ?? null }; // Perhaps half written: the one before serves.
   }
 }

@@ -88,10 +88,10 @@ export function ocspClient(
     backoffs.delete(url);
     const response = tryParse(() => readOcspResponse(result.bytes));
     if (response instanceof X509Error)
-      return { kind: 'none', why: `${url}: no OCSP response: ${response.message}` };
+      return { kind: 'none', why: `${url}: not an OCSP response: ${response.message}` };
     if (typeof response === 'string') {
       if (nonce && NONCE_REJECTIONS.includes(response)) return queryAt(url, certificate, issuer, null);
-      const problem = `the responder refuses: ${response}`;
+      const problem = `the responder rejected the request: ${response}`;
       return response === 'try later' ? postpone(problem) : { kind: 'none', why: `${url}: ${problem}` };
     }
     const verdict = ocspVerdict(response, { id, issuer, nonce, atMs: nowMs() });
@@ -99,7 +99,7 @@ export function ocspClient(
     const before = cache.get(key);
     if (verdict.kind === 'none') {
       if (before?.kind === 'good') cache.delete(key);
-      return { kind: 'none', why: `${url}: the answer ${verdict.why}` };
+      return { kind: 'none', why: `${url}: the response ${verdict.why}` };
     }
     // A cache in front of the responder may still have a response from before the revocation.
     if (before?.kind === 'revoked' && verdict.thisUpdateMs < before.thisUpdateMs) return before;

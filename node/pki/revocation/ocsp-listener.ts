@@ -18,7 +18,7 @@ export async function ocspListener(
 ): Promise<{ close(): Promise<void> }> {
   const server = createServer({ requestTimeout: REQUEST_MS }, (request, response) => {
     respond(request, response, result).catch((error: Error) => {
-      log.error({ error: error.message }, 'OCSP question not answered');
+      log.error({ error: error.message }, 'could not answer an OCSP request');
       if (!response.headersSent) response.writeHead(500);
       response.end();
     });

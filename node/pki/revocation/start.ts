@@ -32,7 +32,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const changes = new EventEmitter();
   const followed = shutdown.add(await followLog(ledger, () => changes.emit('change')));
   followed.done.catch((error: Error) => {
-    log.fatal({ error: error.message }, 'the log cannot be followed');
+    log.fatal({ error: error.message }, 'cannot follow the event log');
     process.exit(1); // The supervisor starts it again.
   });
   const { index } = followed;

@@ -129,13 +129,13 @@ export async function requestTimeStamp(
   });
   if (response.kind !== 'ok')
     return failed(isUnknownCa(response.code) ? `${response.detail}; ${CA_HINT}` : response.detail);
-  if (response.status === 401) return failed('it does not accept the user name and password');
-  if (response.status !== 200) return failed(`it answers with the HTTP status ${response.status}`);
+  if (response.status === 401) return failed('the server rejected the user name or password');
+  if (response.status !== 200) return failed(`the server returned HTTP status ${response.status}`);
   const read = readTimeStampResponse(response.bytes);
   if (read.kind === 'refused') return failed(read.why);
   const stamp = readTimeStamp(read.token, over);
-  if (stamp === null || stamp.nonce !== nonce) return failed('its time stamp is not one for this signature');
-  if (policy !== null && stamp.policy !== policy) return failed(`it stamps by the policy ${stamp.policy}`);
+  if (stamp === null || stamp.nonce !== nonce) return failed('the time stamp does not match this signature');
+  if (policy !== null && stamp.policy !== policy) return failed(`the server used policy ${stamp.policy}`);
   const atMs = nowMs();
   if (Math.abs(stamp.atMs - atMs) > CLOCK_SKEW_MS) {
     return failed(
@@ -147,15 +147,15 @@ export async function requestTimeStamp(
   const { problem, identity } = await judge.validateSigner(request);
   // Whoever reads the signature asks that himself, and perhaps years later.
   if (problem !== null && problem !== 'revocation-unknown') {
-    return failed(`the certificate of ${identity.name} is no good: ${PROBLEM_TEXTS[problem] ?? problem}`);
+    return failed(`the certificate of ${identity.name} is not acceptable: ${PROBLEM_TEXTS[problem] ?? problem}`);
   }
   return { kind: 'stamped', token: read.token, atMs: stamp.atMs, authority: identity.name };
 }
 
 const PROBLEM_TEXTS: Readonly<Record<string, string>> = {
-  'not-trusted': 'no authority that is trusted for time stamps stands behind it',
+  'not-trusted': 'it was not issued by a CA that is trusted for time stamps',
   'issuer-unavailable': 'its CA certificate could not be downloaded',
-  'wrong-usage': 'it is not for time stamps alone',
+  'wrong-usage': 'it is not restricted to time stamping',
   expired: 'it has expired',
   revoked: 'it is revoked',
   'weak-algorithm': 'it was signed with a weak algorithm',

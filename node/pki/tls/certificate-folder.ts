@@ -79,7 +79,7 @@ export function followCertificate(
       previous = found.cert;
       on(found);
     } catch (error) {
-      log.error({ error: (error as Error).message }, 'own TLS certificate not read');
+      log.error({ error: (error as Error).message }, 'could not read the TLS certificate from the internal CA');
     }
   };
   poll();

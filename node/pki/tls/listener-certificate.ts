@@ -57,7 +57,7 @@ function ofFiles(
     } catch (error) {
       // Half of the two files may be written already: the old ones serve, and it is looked again.
       const { message } = error as Error;
-      if (message !== previous) log.warn({ error: message }, 'renewed certificate not taken');
+      if (message !== previous) log.warn({ error: message }, 'could not load the renewed certificate');
       previous = message;
     }
   };
@@ -76,7 +76,7 @@ async function ofOwnAuthority(folder: string, log: Log): Promise<ListenerCertifi
   let use: (certificate: ServerCertificate) => void = found.resolve;
   const stop = followCertificate(folder, log, (certificate) => use(certificate));
   const timer = setTimeout(
-    () => found.reject(new Error('no certificate of the own authority yet')),
+    () => found.reject(new Error('the internal CA has not issued a certificate yet')),
     CERTIFICATE_WAIT_MS,
   );
   try {
@@ -142,7 +142,7 @@ export function configuredCertificate(
       text = readPemFile(path);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      return refuse(name, path, code === 'ENOENT' ? 'is not there' : `cannot be read (${code})`);
+      return refuse(name, path, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`);
     }
     return text.includes('-----BEGIN ') ? text : refuse(name, path, 'is not PEM: convert it with openssl');
   };
@@ -162,7 +162,7 @@ export function configuredCertificate(
       `holds ${/CERTIFICATE-----/.test(key) ? 'a certificate and ' : ''}no private key`,
     );
   if (/-----BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(key))
-    refuse('tlsKey', tlsKey, 'has a password: take it off with openssl pkey');
+    refuse('tlsKey', tlsKey, 'is password-protected: remove the password with openssl pkey');
   if (!keyMatches(cert, key)) refuse('tlsKey', tlsKey, `is not the key of ${tlsCertificate}`);
   return { cert: Buffer.from(cert), key: Buffer.from(key) };
 }

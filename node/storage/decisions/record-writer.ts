@@ -166,6 +166,6 @@ export function keepRecords(
     publicKey: layout.decisionsPublicKey,
     keptMs: protect.decisionsKeptDays * DAY_MS,
     nowMs: Date.now,
-    onError: (error) => log.error({ error: error.message }, 'records of decisions not written'),
+    onError: (error) => log.error({ error: error.message }, 'could not write decision records'),
   });
 }

@@ -79,7 +79,7 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
         if (data.length > SNAPSHOT_BYTES_MAX) {
           throw new LogError(
             'too-large',
-            `a snapshot of ${data.length} octets; at most ${SNAPSHOT_BYTES_MAX}`,
+            `a snapshot of ${data.length} bytes exceeds the limit of ${SNAPSHOT_BYTES_MAX}`,
           );
         }
         await call('saveSnapshot', { name, at, data });

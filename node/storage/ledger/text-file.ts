@@ -83,7 +83,7 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
   return {
     put(text) {
       const bytes = Buffer.from(text, 'base64url');
-      if (bytes.length >= TEXT_BYTES_MAX) throw new RangeError(`a text of ${bytes.length} octets`);
+      if (bytes.length >= TEXT_BYTES_MAX) throw new RangeError(`a read model text of ${bytes.length} bytes is too large`);
       if (used + bytes.length > PIECE_BYTES) keepLast();
       const start = last.start + used;
       if (bytes.length > PIECE_BYTES) {
@@ -105,16 +105,16 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
       if (held) return held.octets.toString('base64url', start - held.start, start - held.start + length);
       const bytes = Buffer.allocUnsafe(length);
       if (readSync((start < from ? before : file) ?? -1, bytes, 0, length, start) !== length)
-        throw new Error('a text of a read model is cut off');
+        throw new Error('a read model text is truncated');
       return bytes.toString('base64url');
     },
     save(): SavedTexts {
-      if (!keeps) throw new Error('these texts end with the process');
+      if (!keeps) throw new Error('a temporary text store cannot be saved');
       if (used > 0) keepLast();
       const left = unwritten; // There may be room again.
       unwritten = [];
       for (const piece of left) write(piece);
-      if (unwritten.length > 0) throw new Error('texts of read models are not written');
+      if (unwritten.length > 0) throw new Error('could not write read model texts');
       return { bytes: last.start, sha256: hash.copy().digest('hex') };
     },
     restore(saved) {
@@ -129,7 +129,7 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
         if (keeps) file = before;
       }
       if (hash.copy().digest('hex') !== sha256)
-        throw new Error('the texts of a snapshot are not there any more');
+        throw new Error('the texts of the snapshot are missing');
     },
   };
 }

@@ -138,7 +138,7 @@ export interface BoxSecret {
 
 /** The ephemeral key of a box, as a name. Throws when it is no box. */
 export function ephemeralOf(box: Uint8Array): string {
-  if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box cut off');
+  if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box is truncated');
   return Buffer.from(box.buffer, box.byteOffset, PUBLIC_KEY_BYTES).toString('latin1');
 }
 
@@ -154,7 +154,7 @@ export const openWithPrivateKey = (privateKey: KeyObject, box: Uint8Array): Buff
 
 /** Throws when the secret is not that of this box, or the box was changed. */
 export function openWithSecret({ shared, recipient }: BoxSecret, box: Uint8Array): Buffer {
-  if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box cut off');
+  if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box is truncated');
   const front = box.subarray(0, PUBLIC_KEY_BYTES + SALT_BYTES);
   const [key, nonce] = keyAndNonce(shared, front, recipient);
   const split = box.length - TAG_BYTES;

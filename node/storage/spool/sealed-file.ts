@@ -92,7 +92,7 @@ export class Sealer {
   front(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const plain = Buffer.alloc(this.#lateChunks * CHUNK_BYTES, SPACE);
-    if (json.length > plain.length - 4) throw new RangeError(`header of ${json.length} octets`);
+    if (json.length > plain.length - 4) throw new RangeError(`header of ${json.length} bytes`);
     plain.writeUInt32BE(plain.length - 4);
     json.copy(plain, 4);
     const out = this.#box();
@@ -180,7 +180,7 @@ function readBox(path: string): { fd: number; box: Buffer } {
   const box = Buffer.alloc(front.readUInt16BE(4));
   if (readSync(fd, box, 0, box.length, 6) !== box.length) {
     closeSync(fd);
-    throw new SealedFileError('sealed file cut off');
+    throw new SealedFileError('sealed file is truncated');
   }
   return { fd, box };
 }
@@ -239,7 +239,7 @@ class ChunkReader {
     this.#chunkCount = Math.max(1, Math.ceil(this.#sealedBytes / (CHUNK_BYTES + TAG_BYTES)));
     this.plainBytes = this.#sealedBytes - this.#chunkCount * TAG_BYTES;
     const lastChunkBytes = this.#sealedBytes - (this.#chunkCount - 1) * (CHUNK_BYTES + TAG_BYTES);
-    if (this.plainBytes < 4 || lastChunkBytes < TAG_BYTES) throw new SealedFileError('sealed file cut off');
+    if (this.plainBytes < 4 || lastChunkBytes < TAG_BYTES) throw new SealedFileError('sealed file is truncated');
     this.#chunk(this.#chunkCount - 1); // Finds a cut-off tail before anything is read.
   }
 
@@ -249,7 +249,7 @@ class ChunkReader {
     const length = Math.min(CHUNK_BYTES + TAG_BYTES, this.#sealedBytes - at);
     const sealed = passing.subarray(0, length);
     if (readSync(this.#fd, sealed, 0, sealed.length, this.#start + at) !== sealed.length) {
-      throw new SealedFileError('sealed file cut off');
+      throw new SealedFileError('sealed file is truncated');
     }
     const split = sealed.length - TAG_BYTES;
     const decipher = createDecipheriv(
@@ -282,7 +282,7 @@ class ChunkReader {
       const index = Math.floor(at / CHUNK_BYTES);
       const base = index * CHUNK_BYTES;
       const piece = this.#chunk(index).subarray(at - base, Math.min(end - base, CHUNK_BYTES));
-      if (piece.length === 0) throw new SealedFileError('sealed file cut off');
+      if (piece.length === 0) throw new SealedFileError('sealed file is truncated');
       yield piece;
       at += piece.length;
     }

@@ -96,7 +96,7 @@ class ScratchFile {
     while (at < end) {
       const sealed = Buffer.allocUnsafe(Math.min(READ_BYTES, end - at));
       const got = readSync(this.fd, sealed, 0, sealed.length, at);
-      if (got === 0) throw new Error('scratch file cut off');
+      if (got === 0) throw new Error('scratch file is truncated');
       const plain = reader.update(sealed.subarray(0, got));
       at += got;
       yield skip > 0 ? plain.subarray(skip) : plain;

@@ -160,7 +160,7 @@ function openSpare(path: string, sizeBytes: number): number | null {
   try {
     fd = openSync(path, constants.O_WRONLY | constants.O_DSYNC);
     const { size, nlink } = fstatSync(fd);
-    if (nlink !== 1) throw new Error('someone keeps this mail by a link of his own');
+    if (nlink !== 1) throw new Error('the file has another hard link');
     if (size > sizeBytes) ftruncateSync(fd, sizeBytes);
     return fd;
   } catch {

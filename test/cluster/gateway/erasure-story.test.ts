@@ -156,7 +156,7 @@ describe('an erasure', () => {
     const { out } = await run('people', 'erase', 'Alice@Example.org');
     assert.match(
       out,
-      /private keys: 2[\s\S]*never be decrypted[\s\S]*stay readable[\s\S]*Nothing was erased/,
+      /private keys: 2[\s\S]*never be decrypted[\s\S]*remain readable[\s\S]*Nothing was erased/,
     );
     const slip = stage.gateway.admin.change('erasure.erase', {
       address: alice,

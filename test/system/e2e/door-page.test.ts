@@ -40,7 +40,7 @@ describe('the page of connections', () => {
     await dialog.getByLabel('Reason').fill('a new rule');
     await dialog.getByLabel('Rules (YAML)').fill('- { name: Own mail server, connect: refused }');
     await dialog.getByRole('button', { name: 'Check' }).click();
-    await dialog.getByText("Line 1: 'refused' is none of refuse, later").waitFor();
+    await dialog.getByText("Line 1: 'refused' is not one of refuse, later").waitFor();
     assert.ok(await save.isDisabled());
     await dialog.getByLabel('Rules (YAML)').fill('- { name: Own mail server, connect: refuse }');
     await dialog.getByRole('button', { name: 'Check' }).click();

@@ -273,7 +273,7 @@ describe('without the process that knows of revocations', () => {
       const mail = 'From: alice@example.org\r\nSubject: to jan\r\n\r\nhello\r\n';
       await submit(gateway.insidePort, { from: alice, to: ['jan@partner.example'], mail });
       await until(
-        async () => (await waits()).some(({ reason }) => /validate does not answer/.test(reason)),
+        async () => (await waits()).some(({ reason }) => /validate process is not responding/.test(reason)),
         SOON_MS,
         () => gateway.output(),
       );

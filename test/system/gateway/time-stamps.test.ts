@@ -99,7 +99,7 @@ describe('a signature with a time stamp', () => {
     await gateway.admin.change('timeStamps.set', set);
     const trial = () => gateway.admin.change<TimeStampTrial>('timeStamps.try', { url });
     const untrusted = await trial();
-    assert.match(untrusted.ok ? '' : untrusted.why, /CN=Clock.*no authority that is trusted/);
+    assert.match(untrusted.ok ? '' : untrusted.why, /CN=Clock.*not issued by a CA that is trusted/);
     const trusted = { base64: clock.root.toString('base64') };
     await gateway.admin.change('timeStamps.set', { url, trusted, reason: 'their root' });
     assert.equal((await trial()).ok, true);

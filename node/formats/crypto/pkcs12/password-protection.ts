@@ -120,7 +120,7 @@ function unpadded(decrypt: () => Buffer): Buffer {
   try {
     return decrypt();
   } catch {
-    throw new Pkcs12Error('wrong-password', 'does not decrypt under this password');
+    throw new Pkcs12Error('wrong-password', 'cannot be decrypted with this password');
   }
 }
 

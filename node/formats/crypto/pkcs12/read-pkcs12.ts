@@ -58,7 +58,7 @@ function readUnder(octets: Uint8Array, password: PasswordForm): Pkcs12Content {
     const safe = dataOf(pfx.sequence());
     const macData = pfx.optional(TAG.sequence);
     if (macData && !verifyMac(macData.children(), safe, password)) {
-      throw new Pkcs12Error('wrong-password', 'the integrity check fails under this password');
+      throw new Pkcs12Error('wrong-password', 'the integrity check failed with this password');
     }
     isAuthentic = macData !== null;
     return assigned(readSafe(safe, password));
@@ -114,7 +114,7 @@ function checkDecrypted(plain: Buffer): Buffer {
     readBer(plain, TAG.sequence);
     return plain;
   } catch {
-    throw new Pkcs12Error('wrong-password', 'does not decrypt under this password');
+    throw new Pkcs12Error('wrong-password', 'cannot be decrypted with this password');
   }
 }
 

@@ -43,14 +43,14 @@ export type TimeStampResp =
 
 /** RFC 3161 §2.4.2, PKIFailureInfo by bit number. */
 const FAILURES: Readonly<Record<number, string>> = {
-  0: 'it does not know the hash algorithm',
-  2: 'it does not allow or support the request',
-  5: 'it cannot read the request',
-  14: 'its clock is not available',
-  15: 'it does not stamp by the policy that is asked for',
-  16: 'it does not support an extension',
-  17: 'it cannot give what was asked for besides',
-  25: 'it has a fault of its own',
+  0: 'the server does not support the hash algorithm',
+  2: 'the server does not allow or support the request',
+  5: 'the server cannot parse the request',
+  14: 'the server has no time source',
+  15: 'the server does not support the requested policy',
+  16: 'the server does not support an extension',
+  17: 'the requested additional information is not available',
+  25: 'the server had an internal error',
 };
 const STATUS_TEXT_MAX = 200;
 
@@ -64,7 +64,7 @@ export function readTimeStampResponse(der: Uint8Array): TimeStampResp {
     return { kind: 'refused', why: rejectionReason(status) };
   } catch (error) {
     if (!(error instanceof Asn1Error)) throw error;
-    return { kind: 'refused', why: 'what it sent is no answer to a request for a time stamp' };
+    return { kind: 'refused', why: 'the response is not a time stamp response' };
   }
 }
 
@@ -75,6 +75,6 @@ function rejectionReason(status: BerCursor): string {
     (bit) => (bits[Number(bit) >> 3] ?? 0) & (0x80 >> (Number(bit) & 7)),
   );
   const own = words && !words.atEnd ? words.next().text().slice(0, STATUS_TEXT_MAX) : '';
-  const reasons = [known === undefined ? '' : (FAILURES[Number(known)] ?? ''), own && `it says: ${own}`];
-  return reasons.filter((text) => text !== '').join('; ') || 'it gives no reason';
+  const reasons = [known === undefined ? '' : (FAILURES[Number(known)] ?? ''), own && `server message: ${own}`];
+  return reasons.filter((text) => text !== '').join('; ') || 'the server gave no reason';
 }

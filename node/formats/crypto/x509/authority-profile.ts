@@ -47,9 +47,9 @@ export function subordinateProfileViolations(
   const has = (type: string): boolean => attributeValues(subject, type).length === 1;
   const isHttp = (url: string): boolean => url.startsWith('http://');
   const rules: [boolean, string][] = [
-    [certificate.issuer.key === issuer.subject.key, "another issuer than the authority's name"],
+    [certificate.issuer.key === issuer.subject.key, "issuer does not match the CA's name"],
     [!certificate.isSelfIssued, 'the same name as its issuer'],
-    [certificate.notAfterMs <= issuer.notAfterMs, 'outlives its authority'],
+    [certificate.notAfterMs <= issuer.notAfterMs, 'expires after its CA'],
     [sameKeyId(certificate, issuer), 'authority key identifier is not that of the authority'],
     [extensions.subjectKeyId !== null, 'no key identifier'],
     [extensions.basicConstraints?.ca === true, 'not marked as a CA'],
@@ -74,16 +74,16 @@ export function externalCaViolations(
   const { extendedKeyUsage, policies } = extensions;
   return violated([
     [extensions.basicConstraints?.ca === true, 'it is not marked as a CA (basicConstraints)'],
-    [extensions.keyUsage?.has('keyCertSign') !== false, 'it must not sign certificates (keyUsage)'],
-    [extensions.keyUsage?.has('cRLSign') !== false, 'it must not sign revocation lists (keyUsage)'],
+    [extensions.keyUsage?.has('keyCertSign') !== false, 'it is not allowed to sign certificates (keyUsage)'],
+    [extensions.keyUsage?.has('cRLSign') !== false, 'it is not allowed to sign CRLs (keyUsage)'],
     [extensions.subjectKeyId !== null, 'it has no subject key identifier'],
     [extendedKeyUsage?.includes(OID.emailProtection) !== false, 'it is not for mail (extendedKeyUsage)'],
     [
       policies.length === 0 || policies.includes(OID.anyPolicy) || policies.some(isMailPolicy),
       'its policies exclude mail',
     ],
-    [certificate.notAfterMs > nowMs, 'it has ended'],
-    [issuer === null || certificate.notAfterMs <= issuer.notAfterMs, 'it outlives its issuer'],
+    [certificate.notAfterMs > nowMs, 'it has expired'],
+    [issuer === null || certificate.notAfterMs <= issuer.notAfterMs, 'it expires after its issuer'],
     [extensions.unknownCritical.length === 0, 'it has an unknown critical extension'],
   ]);
 }

@@ -18,7 +18,7 @@ const CERTIFICATE_BYTES_MAX = 128 * 1024;
 
 /** Throws X509Error (`malformed`, `too-large`). `der` must not change afterwards. */
 export function readCertificate(der: Uint8Array): X509Certificate {
-  if (der.length > CERTIFICATE_BYTES_MAX) throw new X509Error('too-large', 'a certificate too large');
+  if (der.length > CERTIFICATE_BYTES_MAX) throw new X509Error('too-large', 'the certificate is too large');
   return reading('certificate', () => new X509Certificate(der));
 }
 
@@ -61,7 +61,7 @@ export class X509Certificate {
     const algorithm = outer.next(TAG.sequence);
     const { bytes, unusedBits } = outer.bits();
     outer.finish();
-    if (unusedBits !== 0) throw malformed('a signature of odd bits');
+    if (unusedBits !== 0) throw malformed('signature length is not a whole number of bytes');
     this.der = der;
     this.#tbs = tbs.raw;
     this.#signature = bytes;
@@ -72,11 +72,11 @@ export class X509Certificate {
     const version = (fields.optionalContext(0)?.children().number() ?? 0) + 1;
     this.serialOctets = fields.next(TAG.integer).content;
     if (this.serialOctets.length === 0 || this.serialOctets.length > SERIAL_BYTES_MAX) {
-      throw malformed('a serial number');
+      throw malformed('invalid serial number');
     }
     this.serial = serialText(this.serialOctets);
     // RFC 5280 §4.1.1.2: the algorithm inside must be the one outside.
-    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0) throw malformed('two algorithms');
+    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0) throw malformed('mismatched signature algorithms');
     this.issuer = readName(fields.next(TAG.sequence));
     const validity = fields.sequence();
     this.notBeforeMs = validity.next().time();

@@ -65,7 +65,7 @@ class CrlIndex {
       const serial = serialStart(der, at);
       let slot = hashOf(der, serial, serial + der[serial - 1]!) & last;
       for (; this.#slots[slot] !== 0; slot = (slot + 1) & last) {
-        if (probesLeft-- <= 0) throw malformed('serial numbers made to look alike');
+        if (probesLeft-- <= 0) throw malformed('too many colliding serial numbers');
       }
       this.#slots[slot] = at;
     }
@@ -120,7 +120,7 @@ function entryEnd(der: Uint8Array, at: number, end: number): number {
   const cursor = new BerCursor(der, at, end);
   const serial = cursor.sequence().next(TAG.integer);
   if (serial.contentStart !== serialStart(der, at) || serial.contentEnd - serial.contentStart >= 0x80) {
-    throw malformed('a serial number');
+    throw malformed('invalid serial number');
   }
   return cursor.position;
 }
@@ -185,7 +185,7 @@ export type CrlEntry =
 
 /** Throws X509Error. `der` must not change afterwards. */
 export function readCrl(der: Uint8Array): Crl {
-  if (der.length > CRL_BYTES_MAX) throw new X509Error('too-large', 'a CRL too large');
+  if (der.length > CRL_BYTES_MAX) throw new X509Error('too-large', 'the CRL is too large');
   return reading('CRL', () => new Crl(der));
 }
 
@@ -224,7 +224,7 @@ export class Crl {
 
     const fields = tbs.children();
     fields.optional(TAG.integer);
-    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0) throw malformed('two algorithms');
+    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0) throw malformed('mismatched signature algorithms');
     this.issuer = readName(fields.next(TAG.sequence));
     this.thisUpdateMs = fields.next().time();
     const hasNext = fields.peek === TAG.utcTime || fields.peek === TAG.generalizedTime;
@@ -306,7 +306,7 @@ function indexByIssuer(
       }
       const names = readGeneralNames(readBer(value, TAG.sequence).children());
       const named = names.find((name) => name.kind === 'directory');
-      if (!named) throw malformed('a certificate issuer');
+      if (!named) throw malformed('invalid certificate issuer');
       issuer = named.name.key;
     }
     const octets = octetsKey(serial.content, 0, serial.content.length);

@@ -60,7 +60,7 @@ export function readName(from: BerElement): DistinguishedName {
     while (!set.atEnd) attributes.push(readAttribute(set.sequence()));
     if (attributes.length === 0) throw malformed('an empty relative name');
     relative.push(attributes);
-    if (relative.length > ATTRIBUTES_MAX || attributes.length > ATTRIBUTES_MAX) throw malformed('a name');
+    if (relative.length > ATTRIBUTES_MAX || attributes.length > ATTRIBUTES_MAX) throw malformed('name has too many attributes');
   }
   const keys = relative.map(keyOfRelative);
   return { der: from.raw, relative, keys, key: keys.join(',') };
@@ -70,7 +70,7 @@ export function readName(from: BerElement): DistinguishedName {
 export function relativeKeyOf(set: BerCursor): string {
   const attributes: NameAttribute[] = [];
   while (!set.atEnd) attributes.push(readAttribute(set.sequence()));
-  if (attributes.length === 0 || attributes.length > ATTRIBUTES_MAX) throw malformed('a relative name');
+  if (attributes.length === 0 || attributes.length > ATTRIBUTES_MAX) throw malformed('invalid relative name');
   return keyOfRelative(attributes);
 }
 

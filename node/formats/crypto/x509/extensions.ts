@@ -110,7 +110,7 @@ const READERS: Readonly<Record<string, ReadExtension>> = {
     const ca = fields.optional(TAG.boolean)?.boolean() ?? false;
     const pathLength = fields.optional(TAG.integer)?.number() ?? null;
     fields.finish();
-    if (pathLength !== null && pathLength < 0) throw malformed('a path length');
+    if (pathLength !== null && pathLength < 0) throw malformed('negative path length');
     into.basicConstraints = { ca, pathLength };
   },
   [OID.subjectAltName]: (into, value) => {
@@ -177,7 +177,7 @@ export function readExtensions(from: BerCursor): Extensions {
   const unknownCritical: string[] = [];
   const seen = new Set<string>();
   for (const { type, critical, value } of extensionsIn(from)) {
-    if (seen.has(type)) throw malformed('an extension twice'); // RFC 5280 §4.2
+    if (seen.has(type)) throw malformed('duplicate extension'); // RFC 5280 §4.2
     if (seen.add(type).size > EXTENSIONS_MAX) throw malformed('too many extensions');
     const read = READERS[type];
     if (read) read(found, value);

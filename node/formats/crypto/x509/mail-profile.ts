@@ -31,11 +31,11 @@ export function mailProfileViolations(
     [days <= MAIL_VALIDITY_DAYS_MAX, `valid for more than ${MAIL_VALIDITY_DAYS_MAX} days`],
     [certificate.notBeforeMs >= nowMs - BACKDATE_MS_MAX, 'dated back by more than 48 hours'],
     [certificate.notAfterMs > nowMs, 'expired before it is issued'],
-    [certificate.notAfterMs <= issuer.notAfterMs, 'outlives its authority'],
+    [certificate.notAfterMs <= issuer.notAfterMs, 'expires after its CA'],
     // §7.1.4.1: octet by octet.
     [
       Buffer.compare(certificate.issuer.der, issuer.subject.der) === 0,
-      "another issuer than the authority's name",
+      "issuer does not match the CA's name",
     ],
     [sameKeyId(certificate, issuer), 'authority key identifier is not that of the authority'],
     [extendedKeyUsage?.includes(OID.emailProtection) === true, 'not for mail protection'],

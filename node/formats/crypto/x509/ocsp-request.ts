@@ -55,7 +55,7 @@ export function readOcspRequest(der: Uint8Array): OcspRequest {
       refuseCritical(request.optionalContext(0)?.children().sequence());
       if (ids.length > REQUESTS_MAX) throw malformed('too many certificates');
     }
-    if (ids.length === 0) throw malformed('a question about nothing');
+    if (ids.length === 0) throw malformed('no certificate in the request');
     return { ids, nonce: extensions ? readNonce(extensions) : null };
   });
 }

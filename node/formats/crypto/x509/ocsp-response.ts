@@ -180,15 +180,15 @@ export function ocspVerdict(response: OcspResponse, { id, issuer, nonce, atMs }:
   const none = (why: string): OcspVerdict => ({ kind: 'none', why });
   // Many responders sign in advance and leave the nonce out (RFC 5019 §2.2.1).
   if (nonce && response.nonce && Buffer.compare(response.nonce, nonce) !== 0)
-    return none('answers another question');
+    return none('does not match the request');
   const answer = response.answers.find((item) => isSameId(item.id, id));
-  if (!answer) return none('does not speak about the certificate');
-  if (response.hasUnknownCritical) return none('has an extension that is not known here');
+  if (!answer) return none('does not cover the certificate');
+  if (response.hasUnknownCritical) return none('has an unknown extension');
   if (response.isWeaklySigned) return none('is signed with a weak algorithm');
   const signer = signerOf(response, issuer, atMs);
-  if (!signer) return none('is not signed by the authority or one that it has certified for this');
+  if (!signer) return none('is not signed by the CA or an authorised responder');
   const { status, thisUpdateMs, nextUpdateMs } = answer;
-  if (thisUpdateMs > atMs + CLOCK_SKEW_MS) return none('is of the future');
+  if (thisUpdateMs > atMs + CLOCK_SKEW_MS) return none('is dated in the future');
   if ((nextUpdateMs ?? thisUpdateMs + WITHOUT_END_MS) + CLOCK_SKEW_MS < atMs) return none('is outdated');
   if (status.kind === 'unknown') return none('says that the certificate is unknown');
   const isAuthority = signer.publicKeySha256 === issuer.publicKeySha256;

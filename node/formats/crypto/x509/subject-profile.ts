@@ -79,8 +79,8 @@ export function subjectViolations(certificate: X509Certificate, kind: SubjectKin
   const only = kind === 'mailbox' ? 'subject with more than the mailbox' : 'a name that the profile forbids';
   return violated([
     [attributes.every(({ oid }) => ALLOWED[kind].includes(oid)), only],
-    [new Set(attributes.map(({ oid }) => oid)).size === attributes.length, 'a part of the name twice'],
-    [attributes.every(({ value }) => /[\p{L}\p{N}]/u.test(value)), 'a part of the name that says nothing'],
+    [new Set(attributes.map(({ oid }) => oid)).size === attributes.length, 'a duplicate name attribute'],
+    [attributes.every(({ value }) => /[\p{L}\p{N}]/u.test(value)), 'a name attribute without meaningful content'],
     [
       attributes.every(({ oid, value }) => [...value].length <= (CHARACTERS_MAX[oid] ?? 256)),
       'a part of the name that is too long',
@@ -94,11 +94,11 @@ export function subjectViolations(certificate: X509Certificate, kind: SubjectKin
       kind === 'mailbox' || (organization !== undefined && identifier !== undefined),
       'no organisation with its registration number',
     ],
-    [identifier === undefined || IDENTIFIER.test(identifier), 'a registration number of no known form'],
+    [identifier === undefined || IDENTIFIER.test(identifier), 'a registration number in an unknown format'],
     [
       scheme === undefined || country === undefined || (VAT_COUNTRY[scheme] ?? scheme) === country,
       'a registration in another country',
     ],
-    [country === undefined || /^[A-Z]{2}$/.test(country), 'a country that is no code of two letters'],
+    [country === undefined || /^[A-Z]{2}$/.test(country), 'a country that is not a two-letter code'],
   ]);
 }

@@ -63,7 +63,7 @@ export async function openSession(
   const found = await exchange('GET', issuer.url);
   const directory = directorySchema.safeParse(jsonOf(found));
   if (found.status !== 200 || !directory.success) {
-    const why = `there is no directory of an ACME server at this address (HTTP status ${found.status})`;
+    const why = `no ACME directory found at this URL (HTTP status ${found.status})`;
     throw new AcmeError({ kind: 'failed', why });
   }
   const { newNonce, newAccount, newOrder } = directory.data;
@@ -171,7 +171,7 @@ function problemOf(response: HttpResponse, atMs: number): Problem {
   return {
     status,
     type: type.replace(/^urn:ietf:params:acme:error:/, ''),
-    why: shortLine(detail || type) || `it answers with the HTTP status ${status}`,
+    why: shortLine(detail || type) || `the server returned HTTP status ${status}`,
     askAtMs: retryAfter(response, atMs),
   };
 }

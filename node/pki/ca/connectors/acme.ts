@@ -59,7 +59,7 @@ interface Attempt {
 type Order = z.infer<typeof orderSchema> & { readonly askAtMs: number | null };
 
 const ask: Connector['ask'] = async (ports, issuer, request) => {
-  if (!issuer.account) throw new Error('an ACME authority without an account');
+  if (!issuer.account) throw new Error('the ACME CA has no account');
   try {
     const session = await openSession(ports, issuer, issuer.account);
     return await resumeOrder({ session, question: request, atMs: ports.nowMs() });
@@ -136,7 +136,7 @@ async function completeChallenge(attempt: Attempt, open: OpenOrder, order: Order
   const { status, challenges } = await authorizationOf(attempt, order);
   if (status === 'valid') return later(attempt, open, order);
   const found = challenges.flatMap((item) => mailChallengeSchema.safeParse(item).data ?? []);
-  if (!found[0]) throw new AcmeError({ kind: 'failed', why: 'it has no challenge by mail (RFC 8823)' });
+  if (!found[0]) throw new AcmeError({ kind: 'failed', why: 'the server offers no email challenge (RFC 8823)' });
   const { url, from, token } = found[0];
   return later(attempt, { ...open, challenge: { url, from, token } }, waits);
 }
@@ -172,7 +172,7 @@ async function invalidOrderReason(attempt: Attempt, order: Order): Promise<strin
   const detail = problems
     .map((item) => shortLine(item?.detail || item?.type || ''))
     .find((item) => item !== '');
-  return detail ?? 'the order has ended, and it does not say why';
+  return detail ?? 'the order failed; the server gave no reason';
 }
 
 async function post({ session }: Attempt, url: string, payload: object | null): Promise<HttpResponse> {
@@ -194,4 +194,4 @@ function parseOrder({ atMs }: Attempt, response: HttpResponse): Order {
 }
 
 const unreadable = (): AcmeError =>
-  new AcmeError({ kind: 'failed', why: 'its answer is not as ACME has it (RFC 8555)' });
+  new AcmeError({ kind: 'failed', why: 'the response is not valid ACME (RFC 8555)' });

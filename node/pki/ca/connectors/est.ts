@@ -124,16 +124,16 @@ async function parseResponse(
   const { status } = end;
   const askAtMs = retryAfter(end, nowMs());
   if (status === 202) return { kind: 'later', askAtMs: askAtMs ?? nowMs() + LATER_MS, resume: operation };
-  if (status === 401) return { kind: 'failed', why: 'it does not accept the user name and password' };
+  if (status === 401) return { kind: 'failed', why: 'the server rejected the user name or password' };
   if (status === 404)
-    return { kind: 'failed', why: 'there is no EST server at this address (HTTP status 404)' };
+    return { kind: 'failed', why: 'no EST server found at this URL (HTTP status 404)' };
   if (status !== 200) {
-    const why = errorText(end) || `it answers with the HTTP status ${status}`;
+    const why = errorText(end) || `the server returned HTTP status ${status}`;
     if (status >= 400 && status < 500) return { kind: 'refused', why };
     return { kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) };
   }
   const issued = certificatesInFile(end.bytes);
-  if (issued.length === 0) return { kind: 'refused', why: 'there is no certificate in its answer' };
+  if (issued.length === 0) return { kind: 'refused', why: 'the response contains no certificate' };
   const above = hasWholeChain(issued) ? [] : await authorityCertificates(exchange);
   return { kind: 'issued', certificates: [...issued, ...above].map(({ der }) => der) };
 }

@@ -19,7 +19,7 @@ const TBS = Buffer.from('Sealgate tries a signature');
 const spkiKey = (key: Uint8Array) => createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
 
 function same(found: Uint8Array, requested: Uint8Array): void {
-  if (!Buffer.from(found).equals(requested)) throw new Error('the token answers, but wrongly');
+  if (!Buffer.from(found).equals(requested)) throw new Error('the token returned an incorrect result');
 }
 
 /** Rejects when the token cannot be used at all: that says nothing about what it can do. */

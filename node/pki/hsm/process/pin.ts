@@ -19,16 +19,16 @@ export type PinRead = { readonly pin: string } | { readonly pin: null; readonly 
 
 /** systemd names the folder to those units that have credentials (systemd.exec(5), LoadCredential=). */
 export function readPin(source: PinSource | undefined): PinRead {
-  if (!source) return { pin: null, problem: 'no PIN is set: type it with `sealgate hsm unlock`' };
+  if (!source) return { pin: null, problem: 'no PIN is set: enter it with `sealgate hsm unlock`' };
   const folder = process.env.CREDENTIALS_DIRECTORY;
   if (source.credential !== undefined && !folder)
-    return { pin: null, problem: `systemd has given no credentials, so there is no ${source.credential}` };
+    return { pin: null, problem: `systemd provided no credentials, so ${source.credential} is not available` };
   const path = source.file ?? join(folder!, source.credential!);
   try {
     const pin = readPasswordFile(path).replace(/[\r\n]+$/, '');
     if (pin === '') return { pin: null, problem: `${path} is empty` };
     // Not tried: it would cost one of the few attempts.
-    if (/[\r\n]/.test(pin)) return { pin: null, problem: `${path} has several lines: write the PIN alone` };
+    if (/[\r\n]/.test(pin)) return { pin: null, problem: `${path} has several lines: it must contain only the PIN` };
     return { pin };
   } catch (error) {
     if (error instanceof TextFileError) return { pin: null, problem: error.message };

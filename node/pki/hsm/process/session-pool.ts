@@ -163,7 +163,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
           waiting.isOver = true;
           const at = queue.indexOf(waiting);
           if (at >= 0) queue.splice(at, 1);
-          reject(new HsmError('slow', `the token has not answered within ${limitMs / 1000} s`));
+          reject(new HsmError('slow', `the token did not respond within ${limitMs / 1000} s`));
         }, limitMs);
         queue.push(waiting);
         next();

@@ -32,7 +32,7 @@ type HsmSettings = NonNullable<Settings['hsm']>;
 
 export const start: StartProcess = async (context) => {
   const { hsm } = context.settings;
-  if (!hsm) throw new SettingsError('there is no `hsm` in the settings');
+  if (!hsm) throw new SettingsError('`hsm` is not configured');
   const missing = missingDependency(hsm.module, ensureAddon);
   return missing === null ? runToken(context, hsm) : waitForDependencies(context, hsm, missing);
 };

@@ -43,15 +43,15 @@ export interface Token extends HsmPort, Pick<HsmConsolePort, 'state' | 'unlock' 
 const LOGIN_PROBLEMS: Readonly<Record<Exclude<LoginResult, 'done'>, { state: HsmState; text: string }>> = {
   refused: {
     state: 'wrong-pin',
-    text: 'the token has refused the PIN, which is not tried again: correct it, or type it with `sealgate hsm unlock`',
+    text: 'the token rejected the PIN, which will not be retried: correct it, or enter it with `sealgate hsm unlock`',
   },
   'last-try': {
     state: 'wrong-pin',
-    text: 'wrong PINs have left one try: type the right one with `sealgate hsm unlock`',
+    text: 'only one PIN attempt is left: enter the correct PIN with `sealgate hsm unlock`',
   },
   locked: {
     state: 'pin-locked',
-    text: 'the token has locked the PIN: its security officer must set another',
+    text: 'the token has locked the PIN: its security officer must set a new one',
   },
 };
 
@@ -129,7 +129,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   async function loggedIn(limitMs: number): Promise<void> {
     const { promise: late, reject } = Promise.withResolvers<never>();
     const timer = setTimeout(() => {
-      const text = `the token has not answered a login within ${limitMs / 1000} s`;
+      const text = `the token did not complete the login within ${limitMs / 1000} s`;
       enter('slow', text);
       reject(new HsmError('slow', text));
     }, limitMs);
@@ -146,7 +146,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
         return value;
       } catch (error) {
         if (!(error instanceof LoginNeeded)) throw error;
-        if (attempt > 2) throw new HsmError('unavailable', 'the token forgets the login');
+        if (attempt > 2) throw new HsmError('unavailable', 'the token does not retain the login');
         if (attempt === 2) {
           threadId = error.threadId; // The login of another thread has not counted for this one.
           while (login) await loggedIn(limitMs);
@@ -247,7 +247,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
 class LoginNeeded extends Error {
   readonly threadId: number;
   constructor(threadId: number) {
-    super('nobody has logged in');
+    super('not logged in');
     this.threadId = threadId;
   }
 }

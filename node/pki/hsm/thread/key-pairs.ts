@@ -43,7 +43,7 @@ function templatesFor(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
     case 'ed25519':
       return ED25519_PARAMETERS.map((parameters) => ecRecipe(CKM_EC_EDWARDS_KEY_PAIR_GEN, parameters, false));
     default:
-      throw new HsmError('not-supported', `keys of the type ${algorithm.type} are not made in tokens`);
+      throw new HsmError('not-supported', `${algorithm.type} keys cannot be generated in a token`);
   }
 }
 
@@ -68,7 +68,7 @@ export function generate(
   if (!existing && findObjects(session, privateHalf).length > 0)
     throw new HsmError(
       'wrong-key-type',
-      `the token has a private key ${name} already, without its public half`,
+      `the token already has a private key ${name} without a matching public key`,
     );
   const publicHalf = existing ?? firstThatWorks(recipes, (recipe) => makePair(session, id, recipe));
   const { label: token, serial } = session.token;
@@ -104,7 +104,7 @@ function firstThatWorks<T>(variants: readonly T[], attempt: (variant: T) => Hand
       if (index === variants.length - 1 || !retryable.includes(rvOf(error) ?? -1)) throw error;
     }
   }
-  throw new Error('no way to make a key');
+  throw new Error('no template for generating the key');
 }
 
 function makePair({ p11, handle }: TokenSession, id: Buffer, recipe: KeyTemplate): Handle {
@@ -146,7 +146,7 @@ export function privateKeyOf(session: TokenSession, uri: string, kind: PrivateKe
   const key = findPrivateKey(session, uri); // Another one may have taken its name.
   session.privateKeys.set(uri, key);
   if (key.kind !== kind)
-    throw new HsmError('wrong-key-type', `this is ${kind === 'rsa' ? 'no' : 'an'} RSA key`);
+    throw new HsmError('wrong-key-type', `this is ${kind === 'rsa' ? 'not an' : 'an'} RSA key`);
   return key;
 }
 

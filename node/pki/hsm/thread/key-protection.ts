@@ -9,7 +9,7 @@ import { guardedAttributes, OAEP, sealingKey, wrappingHalf, wrappingKey } from '
 import { attributesOf, findObject, rvOf, type TokenSession } from './token-session.ts';
 
 const LEAK_MESSAGES: Readonly<Record<KeyGuard, string>> = {
-  CKA_SENSITIVE: 'the token tells the key in clear',
+  CKA_SENSITIVE: 'the token reveals the key in plaintext',
   CKA_WRAP_WITH_TRUSTED: 'the token wraps the key for any other key, trusted or not',
 };
 

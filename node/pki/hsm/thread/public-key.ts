@@ -39,7 +39,7 @@ export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
   const point = written!.subarray(-(2 * curve.bytes + 1)); // In an OCTET STRING, as it should be, or bare.
   const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(written![0]!);
   if (!isPoint)
-    throw new HsmError('wrong-key-type', 'the module writes the point of a key in an unknown form');
+    throw new HsmError('wrong-key-type', 'the module returned an EC point in an unknown format');
   const x = point.subarray(1, 1 + curve.bytes);
   const y = point.subarray(1 + curve.bytes);
   return spkiFrom({ kty: 'EC', crv: crv!, x: x.toString('base64url'), y: y.toString('base64url') });
@@ -50,7 +50,7 @@ const spkiFrom = (jwk: JsonWebKey): Buffer => spkiOf(createPublicKey({ key: jwk,
 /** Modulus and exponent of an RSA key; `malformed` for any other. */
 export function rsaNumbers(spki: Uint8Array): { modulus: Buffer; exponent: Buffer } {
   const { n, e } = publicKeyFrom(spki).export({ format: 'jwk' });
-  if (!n || !e) throw new HsmError('malformed', 'this is no RSA public key');
+  if (!n || !e) throw new HsmError('malformed', 'not an RSA public key');
   return { modulus: Buffer.from(n, 'base64url'), exponent: Buffer.from(e, 'base64url') };
 }
 
@@ -58,7 +58,7 @@ export function publicKeyFrom(spki: Uint8Array): KeyObject {
   try {
     return createPublicKey({ key: Buffer.from(spki), type: 'spki', format: 'der' });
   } catch {
-    throw new HsmError('malformed', 'this is no public key');
+    throw new HsmError('malformed', 'not a public key');
   }
 }
 

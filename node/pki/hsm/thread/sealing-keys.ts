@@ -111,7 +111,7 @@ export function seal(session: TokenSession, { id, name, secret }: Sealing & { se
 
 export function open(session: TokenSession, { id, name, sealed }: Sealing & { sealed: Uint8Array }): Buffer {
   const all = Buffer.from(sealed);
-  const wrong = (): HsmError => new HsmError('malformed', `not sealed by the key ${id} for this place`);
+  const wrong = (): HsmError => new HsmError('malformed', `not sealed with key ${id} under this name`);
   const tagStart = 1 + VECTOR_BYTES;
   const textStart = tagStart + TAG_BYTES;
   if (all[0] !== FORMAT || all.length < textStart) throw wrong();

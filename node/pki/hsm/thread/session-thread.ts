@@ -82,7 +82,7 @@ const ERROR_HINTS: Readonly<Record<number, string>> = {
   [pkcs11.CKR_TOKEN_WRITE_PROTECTED]: 'the token is write-protected',
   [pkcs11.CKR_DEVICE_MEMORY]: 'the token is full',
   [pkcs11.CKR_USER_PIN_NOT_INITIALIZED]:
-    'the token has no PIN for its user yet: its security officer must set one',
+    'the token has no user PIN yet: its security officer must set one',
   [pkcs11.CKR_PIN_EXPIRED]: "the PIN has expired: change it with the vendor's tool",
 };
 
@@ -164,18 +164,18 @@ function runJob(job: ThreadJob): ThreadResult {
       const message = (error as Error).message;
       if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'log-in', threadId };
       if (rv === pkcs11.CKR_SESSION_COUNT)
-        return { kind: 'no-session', message: `other programs have all sessions of the token (${message})` };
+        return { kind: 'no-session', message: `all sessions of the token are in use by other programs (${message})` };
       if (NOT_SUPPORTED.includes(rv))
-        return { kind: 'refused', code: 'not-supported', message: `the module cannot do this: ${message}` };
+        return { kind: 'refused', code: 'not-supported', message: `the module does not support this operation: ${message}` };
       if (WRONG_KEY.includes(rv))
-        return { kind: 'refused', code: 'wrong-key-type', message: `the key cannot do this: ${message}` };
+        return { kind: 'refused', code: 'wrong-key-type', message: `the key does not permit this operation: ${message}` };
       // NSS says CKR_HOST_MEMORY of a key whose login has ended.
       const lacksLogin = job.operation !== 'logIn' && job.operation !== 'look' && isSurelyPublic();
       forget();
       if (attempt === 1 && SESSION_LOST_ERRORS.includes(rv)) continue;
       if (lacksLogin && !TOKEN_ABSENT_ERRORS.includes(rv)) return { kind: 'log-in', threadId };
       return TOKEN_ABSENT_ERRORS.includes(rv)
-        ? { kind: 'absent', message: `the token does not answer: ${message}` }
+        ? { kind: 'absent', message: `the token is not responding: ${message}` }
         : { kind: 'failed', message: ERROR_HINTS[rv] ? `${ERROR_HINTS[rv]} (${message})` : message };
     }
   }

@@ -38,7 +38,7 @@ export function sign(
     case 'ed25519':
       return by({ mechanism: CKM_EDDSA }, Buffer.from(tbs));
     case 'ml-dsa':
-      throw new HsmError('not-supported', 'ML-DSA is not done by tokens');
+      throw new HsmError('not-supported', 'ML-DSA is not supported in tokens');
   }
 }
 

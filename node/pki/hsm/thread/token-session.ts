@@ -93,7 +93,7 @@ function initialize(p11: PKCS11): void {
   } catch (error) {
     if (rvOf(error) === pkcs11.CKR_ARGUMENTS_BAD)
       throw new ModuleLoadError(
-        'the library does not start (CKR_ARGUMENTS_BAD): its own settings are missing, or it wants parameters, as NSS does, and Sealgate gives none',
+        'the library does not start (CKR_ARGUMENTS_BAD): its configuration is missing, or it requires initialisation parameters (as NSS does), which Sealgate does not pass',
       );
     if (rvOf(error) !== pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) throw error;
   }
@@ -119,7 +119,7 @@ function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: 
   if (second) {
     const serials = named.map(({ token }) => token.serial).join(', ');
     throw new TokenAbsent(
-      `two tokens are called "${requested}": name the one by its serial number (${serials})`,
+      `two tokens are called "${requested}": select one by its serial number (${serials})`,
     );
   }
   return first;
@@ -174,7 +174,7 @@ export function findObjects(session: TokenSession, template: Template): Handle[]
   }
   if (found.length > 0) return found;
   // SoftHSM without its folder finds nothing and tells no error, also when the folder is back: until the module is loaded anew.
-  if (factsOf(p11, session.slot) === null) throw new TokenAbsent('the token does not answer');
+  if (factsOf(p11, session.slot) === null) throw new TokenAbsent('the token is not responding');
   if (wasPublic || isPublic(session)) throw new NotLoggedIn();
   return found;
 }

@@ -84,7 +84,7 @@ function asOfficer<T>(choice: TokenChoice, soPin: string, act: (session: TokenSe
     const isPin = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(
       rvOf(error)!,
     );
-    const what = isPin ? 'the PIN of the security officer' : 'this';
-    throw new HsmError('unavailable', `the token has refused ${what}: ${message}`);
+    const what = isPin ? 'the security officer PIN' : 'the operation';
+    throw new HsmError('unavailable', `the token rejected ${what}: ${message}`);
   }
 }

@@ -45,7 +45,7 @@ async function tokenEntry(
   key: TokenKey,
   giver: string,
 ): Promise<Buffer> {
-  if (!tokenKey) throw new KeysError('unavailable', `${node} has no security module for the cluster key`);
+  if (!tokenKey) throw new KeysError('unavailable', `${node} has no HSM for the cluster key`);
   const wrapped = await key.wrappedFor(tokenKey, node === giver);
   const length = Buffer.alloc(2);
   length.writeUInt16BE(wrapped.length);
@@ -85,7 +85,7 @@ function readEntry(reader: BoxReader, node: string, tokens: TokenKeys | null): A
   if (tokens) return tokens.key(id, wrapped);
   throw new KeysError(
     'unavailable',
-    `the cluster key lives in a security module, and the settings of ${node} name none (hsm in sealgate.yaml)`,
+    `the cluster key is stored in an HSM, but ${node} has none configured (hsm in sealgate.yaml)`,
   );
 }
 
@@ -110,6 +110,6 @@ class BoxReader {
   }
 
   fail(): never {
-    throw new KeysError('unavailable', `the cluster key of ${this.#node} is of an unknown form`);
+    throw new KeysError('unavailable', `the cluster key of ${this.#node} has an unknown format`);
   }
 }

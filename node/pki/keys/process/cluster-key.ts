@@ -55,7 +55,7 @@ export class ClusterKey {
       fresh.fill(0);
       sealed = await vault.put(name, box, { onlyIfAbsent: true });
     }
-    if (!sealed) throw new KeysError('unavailable', `no gateway has given ${node} the cluster key yet`);
+    if (!sealed) throw new KeysError('unavailable', `${node} has not received the cluster key from another gateway yet`);
     return new ClusterKey(holder, openClusterKeys(node, nodeKey, tokens, sealed));
   }
 
@@ -90,7 +90,7 @@ export class ClusterKey {
   async #makeNew(home: KeyHome): Promise<AnyClusterKey> {
     if (home === 'software') return new SoftwareClusterKey(randomBytes(CLUSTER_KEY_BYTES));
     const { tokens } = this.#deps;
-    if (!tokens) throw new KeysError('unavailable', 'the settings of this gateway name no security module');
+    if (!tokens) throw new KeysError('unavailable', 'no HSM is configured on this gateway');
     return tokens.make();
   }
 
@@ -183,5 +183,5 @@ async function selfTest(key: AnyClusterKey): Promise<void> {
   const secret = randomBytes(CLUSTER_KEY_BYTES);
   const opened = await key.unwrap('try', await key.wrap('try', secret));
   if (!opened?.equals(secret))
-    throw new KeysError('unavailable', 'the security module does not open what it has sealed');
+    throw new KeysError('unavailable', 'the HSM cannot decrypt what it encrypted');
 }

@@ -33,7 +33,7 @@ export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSoc
       if (!existsSync(layout.clusterFile))
         throw new KeysError('unavailable', 'no HSM is set up on this gateway, and there is no other gateway');
       const { promise: late, reject } = Promise.withResolvers<never>();
-      const message = 'no other gateway did it in time with its HSM';
+      const message = 'no other gateway completed the HSM operation in time';
       const timer = setTimeout(
         () => reject(new KeysError('unavailable', message)),
         operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS,
@@ -217,7 +217,7 @@ async function proveIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<Handl
 function checked({ keyId, publicKey }: HsmKeyRef, operation: KeyOperation, response: Uint8Array): Uint8Array {
   if (operation.do !== 'sign' || verifySignature(operation, publicKey, operation.tbs, response))
     return response;
-  throw new KeysError('unavailable', `the HSM signs with another key than ${keyId}`);
+  throw new KeysError('unavailable', `the HSM signed with a key other than ${keyId}`);
 }
 
 async function useHere(hsm: Hsm, uri: string, operation: KeyOperation): Promise<Uint8Array> {

@@ -100,7 +100,7 @@ export class KeyCache {
   /** `malformed` for a key that is in the log already. */
   async refuseKnown(keyId: string): Promise<void> {
     const recorded = await this.#ledger.readStream(keyStream(keyId));
-    if (recorded.length > 0) throw new KeysError('malformed', `key ${keyId} is in the log already`);
+    if (recorded.length > 0) throw new KeysError('malformed', `key ${keyId} already exists`);
   }
 
   /** One that was just made in a hardware security module: usable before its event is recorded. */
@@ -112,7 +112,7 @@ export class KeyCache {
   /** By which URIs gateways reach it in hardware security modules; `no-such-key` for one that is in none. */
   async residenceOf(keyId: string): Promise<Residence> {
     const residence = await this.#residenceInLog(keyId);
-    if (!residence) throw new KeysError('no-such-key', `key ${keyId} is in no hardware security module`);
+    if (!residence) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
     return residence;
   }
 
@@ -190,7 +190,7 @@ export class KeyCache {
 export function keyIdOf(place: SecretPlace): string {
   const keyId = place.stream.slice(keyStream('').length);
   if (place.stream !== keyStream(keyId) || keyId === '' || place.version !== SECRET_VERSION) {
-    throw new KeysError('malformed', 'a secret belongs into the first event of a key stream');
+    throw new KeysError('malformed', 'a secret must be stored in the first event of a key stream');
   }
   return keyId;
 }

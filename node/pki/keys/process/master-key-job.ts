@@ -106,7 +106,7 @@ export class MasterKeyJob {
   #report(problem: string): void {
     if (problem === this.#problem) return;
     this.#problem = problem;
-    if (problem !== '') this.#ports.log.warn({ problem }, 'the cluster key is not yet where the log says');
+    if (problem !== '') this.#ports.log.warn({ problem }, 'the cluster key is not yet in its configured store');
   }
 
   async #move(state: KeyHomeState, { number, to }: KeyMove): Promise<void> {
@@ -157,7 +157,7 @@ export class MasterKeyJob {
     await ledger.vault.put(wantedName(node), randomBytes(MARKER_BYTES), { onlyIfAbsent: true });
     throw new KeysError(
       'unavailable',
-      'the security module has not got the cluster key; another gateway gives it when its token trusts this one: sealgate hsm move-in --dry-run',
+      'the HSM does not have the cluster key; another gateway will transfer it once its token trusts this one: sealgate hsm move-in --dry-run',
     );
   }
 
@@ -176,7 +176,7 @@ export class MasterKeyJob {
       await clusterKey.refresh();
       await clusterKey.give([holder], clusterKey.keys);
       if (isWanted) await ledger.vault.delete(wantedName(holder.node));
-      log.info({ gateway: holder.node }, 'a gateway was given the cluster key for its security module');
+      log.info({ gateway: holder.node }, 'cluster key transferred to the HSM of another gateway');
     }
   }
 

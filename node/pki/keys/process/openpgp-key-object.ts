@@ -101,7 +101,7 @@ function pkcs8Key(prefix: Buffer, seed: Uint8Array): KeyObject {
 
 // Signature values for OpenPGP: what stands at the end of a signature packet (RFC 9580 §5.2.3), made with one private key.
 
-type SigningHash = Exclude<HashName, 'sha1'>; // RFC 9580 §9.5: no signature is made with SHA-1.
+type SigningHash = Exclude<HashName, 'sha1'>; // RFC 9580 §9.5: signing with SHA-1 is not allowed.
 
 interface SigningInput {
   readonly hash: HashName;
@@ -115,7 +115,7 @@ export async function signatureValue(
   request: SigningInput,
 ): Promise<Buffer> {
   const hash = request.hash;
-  if (hash === 'sha1') throw new KeysError('wrong-key-type', 'no signature is made with SHA-1');
+  if (hash === 'sha1') throw new KeysError('wrong-key-type', 'signing with SHA-1 is not allowed');
   switch (algorithm) {
     case enums.publicKey.rsaEncryptSign:
     case enums.publicKey.rsaSign:
@@ -131,7 +131,7 @@ export async function signatureValue(
     case enums.publicKey.ed448:
       return signAsync(null, digestOf(hash, request), key); // RFC 9580 §5.2.3.4, §5.2.3.5: native octets
     default:
-      throw new KeysError('wrong-key-type', `OpenPGP algorithm ${algorithm} does not sign here`);
+      throw new KeysError('wrong-key-type', `OpenPGP algorithm ${algorithm} is not supported for signing`);
   }
 }
 
@@ -145,7 +145,7 @@ function digestOf(hash: SigningHash, request: SigningInput): Uint8Array {
   if (!request.prehashed) return createHash(hash).update(request.input).digest();
   const requested = Number(hash.slice(3)) / 8;
   if (request.input.length !== requested)
-    throw new KeysError('malformed', `a ${hash} digest has ${requested} octets`);
+    throw new KeysError('malformed', `a ${hash} digest must be ${requested} bytes long`);
   return request.input;
 }
 

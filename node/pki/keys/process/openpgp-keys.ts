@@ -131,10 +131,10 @@ export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string
   if (packets.length === 0) throw new KeysError('malformed', 'the key holds no secret');
   for (const packet of packets) {
     const { bits = RSA_BITS_MIN } = packet.getAlgorithmInfo();
-    if (bits < RSA_BITS_MIN) throw new KeysError('malformed', `${bits} bits are too short`);
+    if (bits < RSA_BITS_MIN) throw new KeysError('malformed', `a key of ${bits} bits is too short`);
     // A secret whose public half was exchanged would give itself away with its first signature (KOpenPGP, 2022).
     await packet.validate().catch(() => {
-      throw new KeysError('malformed', 'secret and public part of the key do not belong together');
+      throw new KeysError('malformed', 'the private and public parts of the key do not match');
     });
   }
   return madeOf(key);
@@ -158,7 +158,7 @@ function unarmoured(text: Uint8Array): Uint8Array {
     if (!(error instanceof OpenPgpError)) throw error;
     throw new KeysError('malformed', error.message);
   }
-  throw new KeysError('malformed', 'no armoured private key in it');
+  throw new KeysError('malformed', 'no armoured private key found');
 }
 
 /** Reads an open or locked transferable secret key. */

@@ -88,7 +88,7 @@ export class PdfPasswords {
   async show(stream: string, showing: number): Promise<string> {
     const event = await this.#eventOf(stream, showing, 'PdfPasswordShown');
     if (Math.abs(this.#nowMs() - event.atMs) > SHOWN_WITHIN_MS || event.reason === '') {
-      throw new KeysError('malformed', 'no recorded reason of this moment');
+      throw new KeysError('malformed', 'no reason was recorded for this request');
     }
     const { password } = recordedShowing.parse(parseCanonicalJson(event.payload));
     return (await this.open(stream, password)).password;
@@ -97,7 +97,7 @@ export class PdfPasswords {
   async #eventOf(stream: string, version: number, kind: string): Promise<StoredEvent> {
     const event = (await this.#ledger.readStream(stream)).find((e) => e.version === version);
     if (event?.kind !== kind)
-      throw new KeysError('no-such-key', `event ${version} of ${stream} is no ${kind}`);
+      throw new KeysError('no-such-key', `event ${version} of ${stream} is not a ${kind}`);
     return event;
   }
 }

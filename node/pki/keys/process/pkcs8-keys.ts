@@ -89,8 +89,8 @@ function keyOfPem(key: Buffer, password: string): KeyObject {
     }
   }
   throw isLocked
-    ? new KeysError('wrong-password', 'the private key does not open under this password')
-    : new KeysError('malformed', 'not a private key that can be read');
+    ? new KeysError('wrong-password', 'incorrect password for the private key')
+    : new KeysError('malformed', 'not a readable private key');
 }
 
 function whyUnusable(key: KeyObject): string | null {
@@ -124,7 +124,7 @@ function whyUnusable(key: KeyObject): string | null {
 
 function opensForItself(key: KeyObject): string | null {
   const { sharedKey, ciphertext } = encapsulate(createPublicKey(key));
-  return decapsulate(key, ciphertext).equals(sharedKey) ? null : 'its parts do not belong together';
+  return decapsulate(key, ciphertext).equals(sharedKey) ? null : 'the private and public parts of the key do not match';
 }
 
 /** A faulty key must be found before a wrong signature of it gives away the secret (RSA with CRT). */
@@ -133,9 +133,9 @@ function signsForItself(key: KeyObject, hash: string | null): string | null {
   try {
     return verify(hash, probe, createPublicKey(key), sign(hash, probe, key))
       ? null
-      : 'its parts do not belong together';
+      : 'the private and public parts of the key do not match';
   } catch {
-    return 'its parts do not belong together';
+    return 'the private and public parts of the key do not match';
   }
 }
 

@@ -158,7 +158,7 @@ export function privateKeys(deps: KeysDeps): KeysPort {
       const key = openPgpOf(await keys.get(request.keyId));
       const packet = openPackets(key).find((p) => p.getFingerprint() === request.fingerprint);
       const signer = packet && (await keyObjectOf(packet));
-      if (!signer) throw new KeysError('no-such-key', 'no signing key of this fingerprint in the key');
+      if (!signer) throw new KeysError('no-such-key', 'the key has no signing key with this fingerprint');
       return signatureValue(packet.algorithm, signer, request);
     },
     openSealedKey: ({ box }) => cluster.spool.openBox(box),
@@ -218,7 +218,7 @@ function authorityKeys(
         pkcs8.fill(0);
         if (Buffer.compare(publicKey, requested) === 0) return keys.lend(keyId, key, forMs);
       }
-      throw new KeysError('malformed', 'the file holds another key');
+      throw new KeysError('malformed', 'the file contains a different key');
     },
     async eraseAuthorityKeys({ authorityId, keyId }) {
       await vault.delete(`data-key/authority/${authorityId}`);

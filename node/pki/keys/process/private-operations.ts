@@ -21,7 +21,7 @@ export function softwareKey(opened: OpenedKey): SoftwareKey {
   if (opened.form !== 'resident') return opened;
   throw new KeysError(
     'key-stays',
-    'this private key lives in a hardware security module, which never gives it out',
+    'this private key is stored in a hardware security module and cannot be exported',
   );
 }
 
@@ -29,7 +29,7 @@ export function softwareKey(opened: OpenedKey): SoftwareKey {
 export function keyOfType(opened: SoftwareKey, ...types: readonly string[]): KeyObject {
   const type = opened.form === 'pkcs8' ? (opened.key.asymmetricKeyType ?? '') : 'OpenPGP';
   if (opened.form !== 'pkcs8' || (types.length > 0 && !types.includes(type))) {
-    throw new KeysError('wrong-key-type', `a key of type ${type} cannot do this`);
+    throw new KeysError('wrong-key-type', `a key of type ${type} does not support this operation`);
   }
   return opened.key;
 }
@@ -61,7 +61,7 @@ export async function signWith(
 /** It is read, never sent. */
 export function refuseSha1(scheme: SignatureScheme): void {
   if ('hash' in scheme && scheme.hash === 'sha1')
-    throw new KeysError('wrong-key-type', 'no signature is made with SHA-1');
+    throw new KeysError('wrong-key-type', 'signing with SHA-1 is not allowed');
 }
 
 /** `malformed` for a ciphertext of another length; what else is wrong with it shows in nothing (NIST FIPS 203 §6.3). */
@@ -70,7 +70,7 @@ export function decapsulateWith(opened: SoftwareKey, ciphertext: Uint8Array): Bu
   try {
     return decapsulate(key, ciphertext);
   } catch {
-    throw new KeysError('malformed', 'the ciphertext does not fit this key');
+    throw new KeysError('malformed', 'the ciphertext does not match this key');
   }
 }
 
@@ -81,7 +81,7 @@ export function sharedSecretWith(opened: SoftwareKey, peerPublicKey: Uint8Array)
     const publicKey = createPublicKey({ key: Buffer.from(peerPublicKey), format: 'der', type: 'spki' });
     return diffieHellman({ privateKey, publicKey });
   } catch {
-    throw new KeysError('malformed', 'the peer key does not fit this key');
+    throw new KeysError('malformed', 'the peer key does not match this key');
   }
 }
 

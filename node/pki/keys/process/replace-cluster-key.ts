@@ -106,7 +106,7 @@ async function switchTo(
 ): Promise<State> {
   const { keys } = ports.clusterKey;
   const fresh = keys.find(({ id }) => id === state.keyId);
-  if (!fresh) throw new KeysError('unavailable', 'the new cluster key has not come here yet');
+  if (!fresh) throw new KeysError('unavailable', 'the new cluster key has not reached this gateway yet');
   await giveAll(ports, [fresh, ...keys.filter((key) => key !== fresh)], holders);
   return writeState(ports, { ...state, phase: 'wrap' });
 }
@@ -129,7 +129,7 @@ async function dropOlder(
   const { clusterKey } = ports;
   const [wrapping] = clusterKey.keys;
   if (wrapping?.id !== state.keyId)
-    throw new KeysError('unavailable', 'the new cluster key does not wrap here yet');
+    throw new KeysError('unavailable', 'the new cluster key is not active on this gateway yet');
   await clusterKey.give(holders, [wrapping]);
   // What a slow gateway has wrapped with an older key until now: this process still has that.
   await rewrap(ports);

@@ -58,7 +58,7 @@ export async function runKeys(
   // First of all: the others give a new gateway the cluster key only when they know its token.
   await ownToken
     ?.publish()
-    .catch((error: Error) => log.warn({ problem: error.message }, 'cannot tell the token'));
+    .catch((error: Error) => log.warn({ problem: error.message }, 'could not publish the HSM token'));
   const clusterKey = await ClusterKey.load({ vault, node, nodeKey, tokens }, !isMember);
   const vaultKeys = new VaultKeys(ledger.vault, clusterKey);
   const cluster = new ClusterSecrets(vaultKeys);
@@ -69,7 +69,7 @@ export async function runKeys(
   // Without its security module it serves what needs no cluster key, and the rest when the module is back.
   await load().catch((error: Error) => {
     if (clusterKey.home !== 'token') throw error;
-    log.warn({ problem: error.message }, 'what needs the cluster key waits for the security module');
+    log.warn({ problem: error.message }, 'operations that need the cluster key are waiting for the HSM');
   });
   const replacing = new KeyReplacer({ vault, clusterKey, cluster });
   const passwords = new PdfPasswords(ledger, vaultKeys);

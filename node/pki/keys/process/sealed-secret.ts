@@ -60,9 +60,9 @@ export function openSecret(
     decipher.setAAD(additionalData(place)).setAuthTag(sealed.ciphertext.subarray(tagAt));
     plain = Buffer.concat([decipher.update(sealed.ciphertext.subarray(0, tagAt)), decipher.final()]);
   } catch {
-    throw new KeysError('malformed', `the secret of ${place.stream} does not open in its place`);
+    throw new KeysError('malformed', `the secret of ${place.stream} cannot be decrypted for this event`);
   }
   const form = (Object.keys(SECRET_FORM) as SecretForm[]).find((name) => SECRET_FORM[name] === plain[0]);
-  if (!form) throw new KeysError('malformed', `the secret of ${place.stream} is of an unknown form`);
+  if (!form) throw new KeysError('malformed', `the secret of ${place.stream} has an unknown format`);
   return { form, secret: plain.subarray(1) };
 }

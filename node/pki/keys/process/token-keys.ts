@@ -60,7 +60,7 @@ export class TokenKeys {
       return await call(this.#hsm);
     } catch (error) {
       if (expected.includes((error as { code?: string }).code ?? '')) throw error;
-      throw new KeysError('unavailable', `the security module: ${(error as Error).message}`);
+      throw new KeysError('unavailable', `HSM error: ${(error as Error).message}`);
     }
   }
 
@@ -159,7 +159,7 @@ export class TokenKey implements WrappingKey {
     const isCopy = async () => !isOwn && (await this.#keys.call((hsm) => hsm.isTrusted({ publicKey: own })));
     if (Buffer.compare(own, tokenKey) === 0 && !(await isCopy())) {
       if (await this.isHere()) return new Uint8Array();
-      throw new KeysError('unavailable', 'the security module has not got the cluster key');
+      throw new KeysError('unavailable', 'the HSM does not have the cluster key');
     }
     return this.#use((hsm) => hsm.wrapSealingKey({ id: this.id, forKey: tokenKey }));
   }

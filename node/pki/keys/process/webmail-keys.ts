@@ -81,7 +81,7 @@ export class WebmailKeys {
     const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
     const isNow = event && Math.abs(Date.now() - event.atMs) <= SHOWN_WITHIN_MS;
     if (!isNow || event.kind !== PASSWORD_RESET || event.reason === '')
-      throw new KeysError('malformed', 'no recorded reason of this moment');
+      throw new KeysError('malformed', 'no reason was recorded for this request');
     return this.password(stream, version);
   }
 

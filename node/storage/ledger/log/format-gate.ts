@@ -37,7 +37,7 @@ export function gatedAppend(
       const names = older.map(({ name, version }) => (version === '' ? name : `${name} (${version})`));
       throw new LogError(
         'no-quorum',
-        `${names.join(', ')} would not read it (format ${format} of the log): upgrade all gateways first`,
+        `${names.join(', ')} cannot read this change (event log format ${format}): upgrade all gateways first`,
       );
     }
     const atMs = Date.now();

@@ -371,7 +371,7 @@ describe('a rule book that is wrong', () => {
     assert.match(of({ any: [{ sendr: 'x' }] }), /^rules\.0\.when\.any\.0: there is no condition 'sendr'$/);
     assert.match(
       of({ not: { direction: 'out' } }),
-      /when\.not\.direction: 'out' is none of outgoing, incoming/,
+      /when\.not\.direction: 'out' is not one of outgoing, incoming/,
     );
     assert.match(of('direction outgoing'), /a condition is expected/);
     assert.match(of({ sender: 5 }), /when\.sender: an address or a list/);
@@ -385,7 +385,7 @@ describe('a rule book that is wrong', () => {
       assert.match(of(costCenter), new RegExp(`when\\.attribute\\.${place}: text is expected.* quotes`));
     }
     assert.match(problemsOf(rule({ always: true }, [{ do: 'encrypted' }])), /no action 'encrypted'/);
-    assert.match(problemsOf(null), /names with values below are expected/);
+    assert.match(problemsOf(null), /a mapping of keys to values is expected/);
   });
 });
 

@@ -104,13 +104,13 @@ describe('an extension that must not be used stops the start, and the message na
     [
       'a cipher that the gateway has',
       example.replace('1.2.392.200011.61.1.1.1.4', '2.16.840.1.101.3.4.1.42'),
-      /the gateway has .* already/,
+      /.* is already built in/,
     ],
   ] as const)
     it(`for ${what}`, () => assert.throws(() => tried(source), message));
   it('for another sum than the settings have', () =>
     assert.throws(
       () => tried(example, { sha256: '0'.repeat(64) }),
-      /its SHA-256 is [0-9a-f]{64}, another one/,
+      /its SHA-256 is [0-9a-f]{64}, which does not match/,
     ));
 });

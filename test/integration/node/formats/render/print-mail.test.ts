@@ -134,7 +134,7 @@ describe('a mail that Chromium prints', () => {
 describe('the built-in renderer comes instead', () => {
   const MAIL = textMail('Letter', '<p>The text of the letter</p>', HTML);
   const endless: PrintPages = () =>
-    Promise.resolve({ kind: 'failed', why: 'too many mails for the browser' });
+    Promise.resolve({ kind: 'failed', why: 'too many messages waiting for the browser' });
   for (const [name, print, why] of [
     ['there is no Chromium', browserHere({ program: '/nowhere/chromium' }), /browser/],
     ['it takes too long', browserHere({ timeoutMs: 1 }), /longer than 1 ms/],

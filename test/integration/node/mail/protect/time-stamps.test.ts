@@ -92,10 +92,10 @@ describe('a time stamp for a signature', () => {
 
 describe('a time stamp that must not be relied on', () => {
   it('is of an authority that is not trusted for it', async () => {
-    assert.match(whyNot(await asking({ trusted: [] }).ask()), /CN=Clock.*no authority that is trusted/);
+    assert.match(whyNot(await asking({ trusted: [] }).ask()), /CN=Clock.*not issued by a CA that is trusted/);
   });
   it('is by another policy than was asked for', async () => {
-    assert.match(whyNot(await asking({ policy: '1.9.9' }).ask()), /does not stamp by the policy/);
+    assert.match(whyNot(await asking({ policy: '1.9.9' }).ask()), /does not support the requested policy/);
   });
   it('answers another question, is of another time, or is none', async () => {
     let old: Buffer | null = null;
@@ -104,9 +104,9 @@ describe('a time stamp that must not be relied on', () => {
       return old;
     });
     assert.ok((await asking({}).ask()).token);
-    assert.match(whyNot(await asking({}).ask()), /not one for this signature/);
+    assert.match(whyNot(await asking({}).ask()), /does not match this signature/);
     server.answerWith(() => Buffer.from('<html>Sign in</html>'));
-    assert.match(whyNot(await asking({}).ask()), /no answer to a request for a time stamp/);
+    assert.match(whyNot(await asking({}).ask()), /not a time stamp response/);
     server.answerWith(null);
     const early = asking({});
     early.passes(-HOUR);

@@ -226,7 +226,7 @@ describe('an ACME authority in trouble', () => {
     server.answerWith((resource) => (resource === 'order' ? limited : null));
     assert.deepEqual(await why(), ['waits', 'Too many orders', 7_200_000]);
     server.answerWith(() => ({ status: 502 }));
-    assert.match((await why())[1], /no directory of an ACME server .*502/);
+    assert.match((await why())[1], /no ACME directory found .*502/);
   });
 
   it('keeps the order, whatever happens on the way', async () => {

@@ -184,7 +184,7 @@ describe('an authority that issues nothing now', () => {
   it('is named with the reason', async () => {
     const data = Buffer.from('wrong');
     const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
-    assert.match(await why({ user: { name: EST_USER.name, password } }), /user name and password/);
+    assert.match(await why({ user: { name: EST_USER.name, password } }), /user name or password/);
     assert.match(await why({ trust: null }), /self-signed certificate/);
     assert.match(
       await why({ url: issuer.url.replace('mail', 'nobody') }, 'cleo@example.org'),
@@ -221,10 +221,10 @@ describe('an answer that is no use', () => {
   it('is refused with the reason, in the words of the authority where it has some', async () => {
     assert.equal(await refusal('not in the\r\ndirectory', 400, null), 'not in the directory');
     assert.match(await refusal('<html>no</html>', 400, 'text/html'), /HTTP status 400/);
-    assert.match(await refusal(server.certificateFor(server.asked[0]!.request)), /another key/);
+    assert.match(await refusal(server.certificateFor(server.asked[0]!.request)), /a different key/);
     assert.match(
       await refusal(server.certificateFor(last().request, false)),
-      /does not name dora@example.org/,
+      /does not contain dora@example.org/,
     );
     for (const garbage of ['', 'garbage', 'MIIBAAAA', Buffer.alloc(500, 0x30).toString('base64')]) {
       assert.match(await refusal(garbage), /no certificate/);

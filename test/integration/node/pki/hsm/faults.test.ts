@@ -145,7 +145,7 @@ describe('a token with faults', () => {
     const next = open(made);
     assert.equal((await next.status({})).state, 'wrong-pin');
     assert.equal((await next.unlock({ pin: '888888' })).state, 'wrong-pin');
-    await assert.rejects(next.sealingKeys({}), /is not tried again/); // Neither this one nor that of the file.
+    await assert.rejects(next.sealingKeys({}), /will not be retried/); // Neither this one nor that of the file.
     assert.equal((await next.unlock({ pin: made.pin })).state, 'ready');
     assert.deepEqual(await next.sealingKeys({}), []);
   });
@@ -246,7 +246,7 @@ describe('a token with faults', () => {
       for (const object of findObjects(tool, template)) tool.p11.C_DestroyObject(tool.handle, object);
     };
     destroy(pkcs11.CKO_PUBLIC_KEY, 'a');
-    await assert.rejects(token.generate({ id: 'a', algorithm: P256 }), /without its public half/);
+    await assert.rejects(token.generate({ id: 'a', algorithm: P256 }), /without a matching public key/);
 
     const keys = [await token.wrappingKey({})];
     for (const side of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY]) {
@@ -288,7 +288,7 @@ describe('a token with faults', () => {
     p11.C_Logout(handle);
     p11.C_CloseSession(handle);
     writeFileSync(made.pinFile, '135790');
-    await assert.rejects(token.sealingKeys({}), /not tried again/);
+    await assert.rejects(token.sealingKeys({}), /not be retried/);
     assert.deepEqual(await token.sealingKeys({}), []);
   });
 

@@ -149,7 +149,7 @@ describe('the hsm process', () => {
       const user = one.made.pin; // Not the security officer's.
       assert.throws(
         () => trustKey(one.made.settings, user, forKey),
-        /refused the PIN of the security officer/,
+        /rejected the security officer PIN/,
       );
       const key = Buffer.from(forKey).toString('base64');
       const trusted = await one.command(['trust', key], `${one.made.soPin}\n`);
@@ -164,7 +164,7 @@ describe('the hsm process', () => {
       const listed = await good(cli('--config', one.config)('hsm', 'trusted'));
       const sha256 = /^([0-9a-f]{4} ){16}/m.exec(listed)?.[0].trim() ?? assert.fail(listed);
       assert.ok(trusted.includes(sha256));
-      assert.throws(() => distrustKey(one.made.settings, user, sha256), /refused the PIN/);
+      assert.throws(() => distrustKey(one.made.settings, user, sha256), /rejected the security officer PIN/);
       assert.equal(distrustKey(one.made.settings, one.made.soPin, keyFingerprint(sealed)), false);
       assert.equal(await first.isTrusted({ publicKey: forKey }), true);
       assert.match(await one.command(['distrust', sha256], `${one.made.soPin}\n`), /no longer trusts/);

@@ -51,7 +51,7 @@ function secondGateway() {
 describe('a gateway that has joined', () => {
   it('never makes a cluster key of its own', async () => {
     const { layout, ledger: own, remove } = secondGateway();
-    await assert.rejects(runKeys(layout, own, log), /no gateway has given/);
+    await assert.rejects(runKeys(layout, own, log), /has not received the cluster key/);
     assert.equal(ledger.values.has(`cluster-key/${SECOND}`), false);
     remove();
   });

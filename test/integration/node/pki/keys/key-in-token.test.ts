@@ -95,7 +95,7 @@ describe('a gateway on its own', () => {
     const nodeKey = createPrivateKey(readFileSync(join(running.layout.keys, 'node.key')));
     const old = openClusterKeys('gateway-1', nodeKey, null, boxBefore);
     const box = ledger.values.get('cluster-key/gateway-1')!;
-    assert.throws(() => openClusterKeys('gateway-1', nodeKey, null, box), /lives in a security module/);
+    assert.throws(() => openClusterKeys('gateway-1', nodeKey, null, box), /is stored in an HSM/);
     let values = 0;
     for (const [name, value] of ledger.values) {
       if (name.startsWith('cluster-key/') || name === 'key-replacement') continue;
@@ -103,7 +103,7 @@ describe('a gateway on its own', () => {
       for (const key of old) assert.equal(await key.unwrap(name, value), null, name);
     }
     assert.ok(values >= 6);
-    await assert.rejects(running.restart(null), /name none/);
+    await assert.rejects(running.restart(null), /has none configured/);
 
     const { hsm: there } = made.of['gateway-1'];
     const away = hsmClient(running.layout, 0); // Nobody answers.
@@ -121,7 +121,7 @@ describe('a gateway on its own', () => {
     assert.deepEqual(Buffer.from(await running.keys.openSealedKey({ box: mail })), tbs);
     assert.equal((await running.keys.mac(status)).length, 32);
     away.close();
-    const said = running.logged.filter((line) => line.includes('waits for the security module'));
+    const said = running.logged.filter((line) => line.includes('waiting for the HSM'));
     assert.equal(said.length, 1);
 
     await move(ledger, 'software');
@@ -335,7 +335,7 @@ describe('gateways with a token each', () => {
     const third = await joined('gateway-3', async (_, layout) => {
       const log = pino({ level: 'silent' });
       const started = runKeys(layout, ledgerOf('gateway-3'), log, undefined, null, tokenOf('gateway-3'));
-      await assert.rejects(started, /no gateway has given gateway-3 the cluster key yet/);
+      await assert.rejects(started, /gateway-3 has not received the cluster key from another gateway yet/);
       assert.equal(ledger.values.has('cluster-key/gateway-3'), false);
       await trust('gateway-2', 'gateway-3');
       await until(

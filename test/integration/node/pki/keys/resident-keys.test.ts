@@ -113,7 +113,7 @@ describe('a key in a security module', () => {
     recordResidentKey(ledger, place, { ...other, uri: made.uri });
     await here.restart();
     const request = { keyId: 'restored', scheme: PKCS1, tbs: TBS };
-    await assert.rejects(here.keys.sign(request), { code: 'unavailable', message: /another key/ });
+    await assert.rejects(here.keys.sign(request), { code: 'unavailable', message: /a key other than/ });
   });
 
   it('is found in the token of a gateway that is gone, when that is in this one', async () => {

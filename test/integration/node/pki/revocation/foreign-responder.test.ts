@@ -90,6 +90,6 @@ describe('somebody else as responder', () => {
   it('does not count, though his certificate is of the same CA', async () => {
     const { good } = await served(someone);
     const answer = await say(good);
-    assert.match(answer.kind === 'none' ? answer.why : '', /is not signed by the authority/);
+    assert.match(answer.kind === 'none' ? answer.why : '', /is not signed by the CA/);
   });
 });

@@ -55,7 +55,7 @@ describe('the files of a TLS server', () => {
     const settings = settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n');
     assert.deepEqual(invalidCertificateFiles(settings), []);
     rmSync(join(folder, 'a.key'));
-    const problem = `${join(folder, 'a.key')} is not there`;
+    const problem = `${join(folder, 'a.key')} does not exist`;
     assert.deepEqual(invalidCertificateFiles(settings), [
       { place: `${settings.file}:3: web.tlsKey`, problem },
     ]);

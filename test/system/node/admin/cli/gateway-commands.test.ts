@@ -338,7 +338,7 @@ describe('policy', () => {
     assert.equal(bad.code, 1);
     assert.match(
       bad.out,
-      new RegExp(`bad\\.yaml:${at + 1}: rules\\.0\\.when\\.[\\w.]*direction: 'sideways' is none of`),
+      new RegExp(`bad\\.yaml:${at + 1}: rules\\.0\\.when\\.[\\w.]*direction: 'sideways' is not one of`),
     );
     writeFileSync(path('broken.yaml'), 'rules: [');
     assert.equal((await run('policy', 'draft', path('broken.yaml'))).code, 1);

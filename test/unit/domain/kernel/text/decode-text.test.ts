@@ -36,7 +36,7 @@ describe('a text file', () => {
   it('is not a workbook of Excel, old or new, and the reason says what to do there', () => {
     for (const start of ['504b030414000600', 'd0cf11e0a1b11ae1']) {
       const read = decodeText(Buffer.from(`${start}00000a`, 'hex'));
-      assert.match(read.kind === 'refused' ? read.reason : '', /office program.*CSV UTF-8/);
+      assert.match(read.kind === 'refused' ? read.reason : '', /office document.*CSV UTF-8/);
     }
   });
 

@@ -101,8 +101,8 @@ describe('damage', () => {
   it('by quoted-printable is named, never half read', () => {
     const wrapped = (text: string): string => text.replace(/^(\S{50})(\S{14})$/m, '$1=\n$2');
     for (const text of [armour, pem(der)]) {
-      assert.match(damageOf(text.replaceAll('=', '=3D')), /^damaged: "=" stands in it as "=3D"/);
-      assert.match(damageOf(wrapped(text)), /^damaged: "=" stands in it/);
+      assert.match(damageOf(text.replaceAll('=', '=3D')), /^damaged: it is quoted-printable encoded \("=3D"/);
+      assert.match(damageOf(wrapped(text)), /^damaged: it is quoted-printable/);
     }
   });
 
@@ -121,7 +121,7 @@ describe('damage', () => {
   });
 
   it('is not what a request or a key for SSH has: they are named', () => {
-    assert.match(damageOf(pem(der, 'CERTIFICATE REQUEST')), /request for a certificate/);
+    assert.match(damageOf(pem(der, 'CERTIFICATE REQUEST')), /certificate signing request/);
     assert.match(damageOf(pem(der, 'OPENSSH PRIVATE KEY')), /SSH/);
   });
 });
@@ -130,8 +130,8 @@ describe('a file that a program keeps its keys in', () => {
   for (const [name, octets, reason] of [
     ['Java keystore (JKS)', Buffer.from('feedfeed0000000200000001', 'hex'), /keytool -importkeystore/],
     ['GnuPG keybox', Buffer.from('00000020010100024b425866', 'hex'), /gpg --export/],
-    ['serialized store of Windows (SST)', Buffer.from('\0\0\0\0CERT'), /PFX/],
-    ['private key of gpg-agent', Buffer.from('Key: (private-key (rsa'), /--export-secret-keys/],
+    ['Windows serialised store (SST)', Buffer.from('\0\0\0\0CERT'), /PFX/],
+    ['gpg-agent private key', Buffer.from('Key: (private-key (rsa'), /--export-secret-keys/],
     ['ZIP archive', Buffer.from('PK\x03\x04..'), /unpack/],
   ] as const) {
     it(`is called what it is, with the way out: ${name}`, () => {

@@ -61,7 +61,7 @@ describe('a file of long texts', () => {
     octets[70_000]! ^= 1;
     writeFileSync(path, octets);
     const next = textFile(path, { keeps: true });
-    assert.throws(() => next.restore(saved), /not there any more/);
+    assert.throws(() => next.restore(saved), /are missing/);
     next.restore(null);
     assertHas(next, putAll(next));
     assertHas(first, texts.slice(-2)); // Has its own file still.
@@ -78,7 +78,7 @@ describe('a file of long texts', () => {
       place: file.put(one),
     }));
     assertHas(file, texts);
-    assert.throws(() => file.save(), /not written/);
+    assert.throws(() => file.save(), /could not write/);
     assertHas(file, texts);
   });
 });
@@ -91,7 +91,7 @@ it('texts that a full disk did not take are written and saved when there is room
   };
   const file = textsIn({ made, kept: () => openSync(path, 'r+'), keeps: true });
   const texts = putAll(file);
-  assert.throws(() => file.save(), /not written/);
+  assert.throws(() => file.save(), /could not write/);
   isFull = false;
   const more = putAll(file);
   const next = textFile(path, { keeps: true });

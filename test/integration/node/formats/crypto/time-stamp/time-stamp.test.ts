@@ -43,13 +43,13 @@ describe('a time stamp', () => {
     const refusal = (query: Uint8Array) => readTimeStampResponse(clock.answer(query));
     assert.deepEqual(refusal(queryFor(text, '1.9.9')), {
       kind: 'refused',
-      why: 'it does not stamp by the policy that is asked for; it says: Requested policy is not supported.',
+      why: 'the server does not support the requested policy; server message: Requested policy is not supported.',
     });
     assert.equal(refusal(Buffer.from('nonsense')).kind, 'refused');
     const page = readTimeStampResponse(Buffer.from('<html>Please sign in</html>'));
     assert.deepEqual(page, {
       kind: 'refused',
-      why: 'what it sent is no answer to a request for a time stamp',
+      why: 'the response is not a time stamp response',
     });
   });
 

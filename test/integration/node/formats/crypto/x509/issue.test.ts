@@ -212,10 +212,10 @@ describe('an authority of our own', () => {
     assert.match(shown, /Subject: CN=alice@example.org,.*NTRNL-12345678,O=Example Ltd,C=NL\n/);
     assert.match(shown, /Policy: 2.23.140.1.5.2.3\s/);
     for (const [change, reason] of [
-      [{ identifier: '12345678' }, /registration number of no known form/],
+      [{ identifier: '12345678' }, /registration number in an unknown format/],
       [{ country: 'DE' }, /registration in another country/],
-      [{ country: 'Germany' }, /no code of two letters/],
-      [{ name: ' - ' }, /says nothing/],
+      [{ country: 'Germany' }, /not a two-letter code/],
+      [{ name: ' - ' }, /without meaningful content/],
       [{ name: 'x'.repeat(65) }, /too long/],
     ] as const) {
       await assert.rejects(issue(change), reason);
@@ -300,7 +300,7 @@ describe('the check against the profile', () => {
     for (const expected of [
       'valid for more than 825 days',
       'dated back by more than 48 hours',
-      'outlives its authority',
+      'expires after its CA',
       'authority key identifier is not that of the authority',
       'not for mail protection',
       'for more than mail',

@@ -138,7 +138,7 @@ export class People {
         const publicKey = createPublicKey({ key: Buffer.from(peerPublicKey), format: 'der', type: 'spki' });
         return diffieHellman({ privateKey, publicKey });
       } catch {
-        throw Object.assign(new Error('the peer key does not fit this key'), { code: 'malformed' });
+        throw Object.assign(new Error('the peer key does not match this key'), { code: 'malformed' });
       }
     },
   };
