@@ -92,7 +92,7 @@ export class GatewaysProjection implements Projection<SavedGateways> {
     return this.#cluster.status === 'formed' ? this.#cluster.members : [];
   }
 
-  /** The one that was told to give away its mails. */
+  /** The gateway that is handing over its messages. */
   get departure(): Departure | null {
     return this.#cluster.status === 'formed' ? this.#cluster.departure : null;
   }

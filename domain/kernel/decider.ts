@@ -2,7 +2,7 @@
  * The decider: how every change of the gateway's state is decided. Pure; time and ids arrive inside the command.
  *
  * `decide(command, state)` gives the events to record, none when nothing changes (asked twice, recorded once), or a
- * refusal, which is a value and is told to the caller. `evolve(state, event)` folds what was recorded.
+ * refusal, which is returned to the caller as a value. `evolve(state, event)` folds what was recorded.
  */
 import { canonicalJson, parseCanonicalJson } from './canonical-json.ts';
 

@@ -17,7 +17,7 @@ const forms = (text: string): ReadonlySet<string> => new Set(text.trim().split(/
  * [0]: release 0.1.0, and what a cluster itself consists of: a gateway that lacks it was never a member of one.
  * [1]: PDF mail with its portal, the external engine, replacements that every gateway can go on with, CAs of a cluster that
  * are renewed. Commit 33c3f97 reads up to here.
- * [2]: what came after it, one form a line.
+ * [2]: the events added after that commit.
  * [3]: rule sets with commands in square brackets, or for misspellings.
  */
 const FORMATS: readonly ReadonlySet<string>[] = [
@@ -41,200 +41,46 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'PdfPartnerReminded PdfPasswordHandedOver PdfPasswordSet PdfPasswordShown PdfPasswordVoided ' +
       'PdfPolicySet PdfReplySent PdfTemplateRemoved PdfTemplateSet ',
   ),
-  forms(`
-    ApiRequestBegun
-    ApiRequestEnded
-    ApiTokenMade
-    ApiTokenRevoked
-    ApprovalAsked
-    ApprovalDeclined
-    ApprovalGiven
-    ApprovalUsed
-    ConsentDemanded
-    ClusterKeyMoveBegun
-    ClusterKeyMoved
-    GatewayTokenTold
-    AuthorityCreated:2
-    AuthorityKeyLent
-    AuthorityKeyRemoved
-    BackupBegun
-    BackupEnded
-    BackupPlanSet
-    BackupRestored
-    AuthorityRequestDropped
-    AuthorityRequested
-    CompanyKeyChosen
-    CertificateProfileRemoved
-    CertificateProfileSet
-    CertificateProfileSet:2
-    CrlIssued:2
-    DepartureBegun
-    DepartureCalledOff
-    DepartureGivenUp
-    UpgradeBegun
-    UpgradeStepBegun
-    GatewayUpgraded
-    UpgradeStopped
-    UpgradeResumed
-    UpgradeEnded
-    EndingsTold
-    ErasureBegun
-    AddressErased
-    CertificateErased
-    ExternalRequestErased
-    KeyErased
-    PartnerErased
-    PartnerKeyErased
-    PdfPasswordsErased
-    WebmailAccountErased
-    SecretShown
-    DataExported
-    CheckpointStampsChosen
-    CheckpointStamped
-    CheckpointStampFailed
-    HeldMailDropped
-    HeldMailReleased
-    OperatorScopeChosen
-    OperatorAppAdded
-    OperatorPasskeyAdded
-    OperatorRecoveryCodesMade
-    OperatorFactorRemoved
-    OperatorAppCodeUsed
-    OperatorRecoveryCodeUsed
-    OperatorPasskeyUsed
-    OperatorBound
-    OperatorSignedIn
-    OperatorSessionUsed
-    OperatorConfirmed
-    OperatorSessionEnded
-    SignInPolicySet
-    SignInProviderSet
-    SignInProviderRemoved
-    BreakGlassChosen
-    BreakGlassAcknowledged
-    OperatorOwnRolesChosen
-    RoleDefined
-    RoleRemoved
-    RuleBookDraftScheduled
-    DeputyAppointed
-    DeputyDismissed
-    OrganisationAdded
-    OrganisationChosen
-    OrganisationRemoved
-    HeldMailReturned
-    HeldDigestSet
-    HeldDigestSent
-    OwnerNoticesChosen
-    OwnersTold
-    IssuingAuthorityChosen
-    NoticeTemplateRemoved
-    NoticeTemplateSet
-    PdfPolicySet:2
-    PdfPolicySet:3
-    PartnerProfileChosen:2
-    DirectoryCertificatesWritten
-    ClientCertificatesRead
-    PeopleListImported
-    PeopleListRemoved
-    DirectorySet
-    DirectoryRemoved
-    DirectoryStarted
-    DirectoryConditionTold
-    PersonEnrolled:2
-    PersonLinked
-    PersonRetired
-    SeatLimitChosen
-    PersonEquippedWithSmime:2
-    PdfSessionEnded
-    PublicationChosen
-    QueuedMailDeleted
-    QueuedMailRetried
-    QueuedMailStopped
-    KeyAssigned
-    KeyGenerated:2
-    KeyHandleAdded
-    KeyHandleWithdrawn
-    KeyResidenceChosen
-    KeySearchSet
-    KeyUnassigned
-    KeyUpdated
-    RecipientCheckChosen
-    ReplacementBegun:2
-    RuleBookDraftSaved:2
-    RuleBookDraftSaved:3
-    RuleBookPublished:2
-    RuleBookPublished:3
-    TagMarkChosen
-    TimeStampServerRemoved
-    TimeStampServerSet
-    RunLevelSet
-    ProcessRestarted
-    LogLevelSet
-    ServerCertificateSet
-    ServerCertificateOrdered
-    ServerCertificateOrderEnded
-    NetworkChangeTried
-    NetworkChangeKept
-    NetworkChangeUndone
-    SerialsRevoked
-    ReissueBegun
-    ReissueEnded
-    ReissuePaused
-    ReissueResumed
-    ExternalIssuerRemoved
-    ExternalIssuerSet
-    ExternalRequestAnswered
-    ExternalRequestPutOff
-    ExternalRequestRefused
-    ExternallyRequested
-    RevocationExported
-    CloudCertificateSet
-    CloudReturnSwitched
-    CloudServerRemoved
-    CloudServerSet
-    CloudTestPassed
-    CloudWordSet
-    OldCloudWordDropped
-    DeviceCertificateDistrusted
-    DeviceCertificateTrusted
-    DevicePasswordSet
-    DevicePasswordsDropped
-    DeviceRemoved
-    DeviceSet
-    DeviceSwitched
-    DkimKeysMade
-    DkimKeysRevoked
-    DkimSigningBegun
-    DkimSigningStopped
-    MailChecksChosen
-    AlarmChannelRemoved
-    AlarmChannelSet
-    ConnectionRulesSet
-    ReceiveLimitsSet
-    SettingsChanged
-    SettingsPutBack
-    FirstRunAnswered
-    FirstRunDeclined
-    QueuedMailReturned
-    DomainQueueActed
-    WebmailAccountClosed
-    WebmailAccountOpened
-    WebmailAccountReopened
-    WebmailChangeTold
-    WebmailLanguageSet
-    WebmailPartnerReminded
-    WebmailPasswordChosen
-    WebmailPasswordHandedOver
-    WebmailPasswordReset
-    WebmailPolicySet
-    WebmailSecondStepRemoved
-    WebmailServerAdded
-    WebmailServerRemoved
-    WebmailLetterRecalled
-    WebmailPartnerTold
-    WebmailRecallAnswered
-    WebmailSenderTold
-  `),
+  forms(
+    'ApiRequestBegun ApiRequestEnded ApiTokenMade ApiTokenRevoked ApprovalAsked ApprovalDeclined ' +
+      'ApprovalGiven ApprovalUsed ConsentDemanded ClusterKeyMoveBegun ClusterKeyMoved GatewayTokenTold ' +
+      'AuthorityCreated:2 AuthorityKeyLent AuthorityKeyRemoved BackupBegun BackupEnded BackupPlanSet ' +
+      'BackupRestored AuthorityRequestDropped AuthorityRequested CompanyKeyChosen CertificateProfileRemoved ' +
+      'CertificateProfileSet CertificateProfileSet:2 CrlIssued:2 DepartureBegun DepartureCalledOff ' +
+      'DepartureGivenUp UpgradeBegun UpgradeStepBegun GatewayUpgraded UpgradeStopped UpgradeResumed ' +
+      'UpgradeEnded EndingsTold ErasureBegun AddressErased CertificateErased ExternalRequestErased ' +
+      'KeyErased PartnerErased PartnerKeyErased PdfPasswordsErased WebmailAccountErased SecretShown ' +
+      'DataExported CheckpointStampsChosen CheckpointStamped CheckpointStampFailed HeldMailDropped ' +
+      'HeldMailReleased OperatorScopeChosen OperatorAppAdded OperatorPasskeyAdded OperatorRecoveryCodesMade ' +
+      'OperatorFactorRemoved OperatorAppCodeUsed OperatorRecoveryCodeUsed OperatorPasskeyUsed OperatorBound ' +
+      'OperatorSignedIn OperatorSessionUsed OperatorConfirmed OperatorSessionEnded SignInPolicySet ' +
+      'SignInProviderSet SignInProviderRemoved BreakGlassChosen BreakGlassAcknowledged ' +
+      'OperatorOwnRolesChosen RoleDefined RoleRemoved RuleBookDraftScheduled DeputyAppointed ' +
+      'DeputyDismissed OrganisationAdded OrganisationChosen OrganisationRemoved HeldMailReturned ' +
+      'HeldDigestSet HeldDigestSent OwnerNoticesChosen OwnersTold IssuingAuthorityChosen ' +
+      'NoticeTemplateRemoved NoticeTemplateSet PdfPolicySet:2 PdfPolicySet:3 PartnerProfileChosen:2 ' +
+      'DirectoryCertificatesWritten ClientCertificatesRead PeopleListImported PeopleListRemoved ' +
+      'DirectorySet DirectoryRemoved DirectoryStarted DirectoryConditionTold PersonEnrolled:2 PersonLinked ' +
+      'PersonRetired SeatLimitChosen PersonEquippedWithSmime:2 PdfSessionEnded PublicationChosen ' +
+      'QueuedMailDeleted QueuedMailRetried QueuedMailStopped KeyAssigned KeyGenerated:2 KeyHandleAdded ' +
+      'KeyHandleWithdrawn KeyResidenceChosen KeySearchSet KeyUnassigned KeyUpdated RecipientCheckChosen ' +
+      'ReplacementBegun:2 RuleBookDraftSaved:2 RuleBookDraftSaved:3 RuleBookPublished:2 RuleBookPublished:3 ' +
+      'TagMarkChosen TimeStampServerRemoved TimeStampServerSet RunLevelSet ProcessRestarted LogLevelSet ' +
+      'ServerCertificateSet ServerCertificateOrdered ServerCertificateOrderEnded NetworkChangeTried ' +
+      'NetworkChangeKept NetworkChangeUndone SerialsRevoked ReissueBegun ReissueEnded ReissuePaused ' +
+      'ReissueResumed ExternalIssuerRemoved ExternalIssuerSet ExternalRequestAnswered ExternalRequestPutOff ' +
+      'ExternalRequestRefused ExternallyRequested RevocationExported CloudCertificateSet ' +
+      'CloudReturnSwitched CloudServerRemoved CloudServerSet CloudTestPassed CloudWordSet ' +
+      'OldCloudWordDropped DeviceCertificateDistrusted DeviceCertificateTrusted DevicePasswordSet ' +
+      'DevicePasswordsDropped DeviceRemoved DeviceSet DeviceSwitched DkimKeysMade DkimKeysRevoked ' +
+      'DkimSigningBegun DkimSigningStopped MailChecksChosen AlarmChannelRemoved AlarmChannelSet ' +
+      'ConnectionRulesSet ReceiveLimitsSet SettingsChanged SettingsPutBack FirstRunAnswered ' +
+      'FirstRunDeclined QueuedMailReturned DomainQueueActed WebmailAccountClosed WebmailAccountOpened ' +
+      'WebmailAccountReopened WebmailChangeTold WebmailLanguageSet WebmailPartnerReminded ' +
+      'WebmailPasswordChosen WebmailPasswordHandedOver WebmailPasswordReset WebmailPolicySet ' +
+      'WebmailSecondStepRemoved WebmailServerAdded WebmailServerRemoved WebmailLetterRecalled ' +
+      'WebmailPartnerTold WebmailRecallAnswered WebmailSenderTold ',
+  ),
   forms('RuleBookDraftSaved:4 RuleBookPublished:4'),
 ];
 

@@ -301,7 +301,7 @@ function shortened(condition: DirectoryCondition): DirectoryCondition {
   return { kind: 'halted', reasons: reasons.slice(0, REASONS_MAX) };
 }
 
-/** It is told once, not each time that it is tried again: numbers and words may differ from one to the next. */
+/** A condition is recorded once, not at every retry, so differences in counts and wording are ignored. */
 export function isSameCondition(a: DirectoryCondition, b: DirectoryCondition): boolean {
   if (a.kind === 'well' && b.kind === 'well')
     return (a.unwritten === undefined) === (b.unwritten === undefined) && a.doubts === b.doubts;

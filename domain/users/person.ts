@@ -3,7 +3,7 @@
  * company may answer for the seat: then the person is retired when the directory says so, and comes back with the same keys.
  *
  * Stream `person/<address>`, the canonical address in lower case. All that gives a person keys is appended with an expectation on
- * this stream, so two gateways never equip the same person at the same time.
+ * this stream, so two gateways never provision keys for the same user at the same time.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';

@@ -1,5 +1,5 @@
 /**
- * The channels by which operators are told of alarms: the same on every gateway.
+ * The channels that deliver alerts to operators. They are the same on every gateway.
  *
  * Stream `alarm-channels`.
  */

@@ -11,7 +11,8 @@ export type DecodedText =
 type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
 const NOT_UTF8 = 'this line is not UTF-8 (the file was probably saved as "ANSI"): save it as UTF-8';
-const DAMAGED = 'this line is not readable text (the file is damaged or mixes two encodings): save it as UTF-8';
+const DAMAGED =
+  'this line is not readable text (the file is damaged or mixes two encodings): save it as UTF-8';
 const OFFICE_FILE =
   'this is a ZIP archive or an office document, not text: save it as UTF-8 text, or a spreadsheet as "CSV UTF-8"';
 

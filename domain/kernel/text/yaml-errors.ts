@@ -38,7 +38,8 @@ export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string 
     ? `${quantity} is expected`
     : (EXPECTED[issue.expected] ?? `${issue.expected} is expected`);
   if (value === null) return `${expected}; the value is empty (# starts a comment)`;
-  if (issue.expected === 'string') return `${expected}, but YAML reads this as another type: put it in quotes`;
+  if (issue.expected === 'string')
+    return `${expected}, but YAML reads this as another type: put it in quotes`;
   const colon = /^([\w.]+)[: ](?!\/\/)\s*(\S.*)$/.exec(typeof value === 'string' ? value : '');
   if (colon && issue.expected === 'object')
     return `${expected}, not ${shown(value)}: a colon and a space are missing (\`${colon[1]}: ${colon[2]}\`)`;

@@ -1,5 +1,5 @@
 /**
- * What people were told by mail to end soon: each thing once. Whoever records it sends the mail.
+ * The expiry notices that have been sent, one per certificate or key. The gateway that records a notice also sends it.
  *
  * Stream `ending-notice`.
  */
@@ -10,7 +10,7 @@ export const EXPIRY_NOTICE_STREAM = 'ending-notice';
 interface ExpiringItem {
   /** Id of the certificate or key, or the setting that names it. */
   readonly thing: string;
-  /** The next one of the same name ends later: it is told, too. */
+  /** A successor with the same name expires later, so it gets a notice of its own. */
   readonly endsAt: Instant;
 }
 
@@ -28,7 +28,7 @@ export interface ExpiryNoticesRecorded {
 
 const nameOf = ({ thing, endsAt }: ExpiringItem): string => `${thing} ${endsAt}`;
 
-/** State: what was told. */
+/** The state is the set of notices already sent. */
 export const expiryNoticeDecider: Decider<
   RecordExpiryNotices,
   ExpiryNoticesRecorded,

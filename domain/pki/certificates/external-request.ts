@@ -23,7 +23,7 @@ export interface RetryState {
   readonly askAt: Instant;
   /** In words for operators why the issuer could not be asked; empty: it wants more time. */
   readonly why: string;
-  /** What the connector wants to be told when it asks again; only it knows the form. */
+  /** Opaque state that is passed back to the connector on its next attempt. */
   readonly resume: string;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What people were told by mail about their own certificates and keys that end and that the gateway cannot renew: once for each
+ * The notices sent to users about their expiring certificates and keys that the gateway cannot renew: once for each
  * stage. Whoever records it sends the mails. An operator can switch them off.
  *
  * Stream `owner-notice`.

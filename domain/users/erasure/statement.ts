@@ -2,7 +2,7 @@
 import type { ErasedKind, Remaining, RemainingKind } from './erasure.ts';
 
 const ERASED_TEXTS: Readonly<Record<ErasedKind, string>> = {
-  seat: 'the seat and the user\'s name',
+  seat: "the seat and the user's name",
   request: 'the certificate request to an external CA',
   deputy: 'delegations from or to the address',
   assignment: 'key assignments',

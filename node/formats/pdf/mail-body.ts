@@ -1,5 +1,5 @@
 /**
- * What a mail shows, as blocks: its texts, pictures between them, an invitation, mails that it forwards. Told beside them:
+ * What a mail shows, as blocks: its texts, pictures between them, an invitation, mails that it forwards. Also returned:
  * which pictures they show, and which texts were too long to be shown whole.
  */
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';

@@ -82,7 +82,7 @@ function answerRequests(tools: DevTools, request: PrintRequest): void {
       ({ name, type, octets }) => [`${PAGE}${name}`, { type, body: Buffer.from(octets) }] as const,
     ),
   ]);
-  const gone = (): void => {}; // The browser ends when its time is over; whoever waits for the page is told.
+  const gone = (): void => {}; // The browser is killed at the timeout, which fails the pending print.
   tools.on(
     'Fetch.requestPaused',
     ({ requestId, request }: { requestId: string; request: { url: string } }) => {

@@ -61,7 +61,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     const request = requestSchema.parse(params);
     const sandbox = await sandboxed;
     if (running >= BROWSERS_MAX) {
-      if (waiting.length >= WAITING_MAX) return { kind: 'failed', why: 'too many messages waiting for the browser' };
+      if (waiting.length >= WAITING_MAX)
+        return { kind: 'failed', why: 'too many messages waiting for the browser' };
       await new Promise<void>((resolve) => waiting.push(resolve));
     }
     running += 1;

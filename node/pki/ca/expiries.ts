@@ -148,7 +148,7 @@ function* serverRow(what: EndingRow['what'], name: string, path: string): Iterab
     const pem = readIfExists(path);
     if (pem) yield { what, id: null, name, endsAtMs: new NodeCertificate(pem).validToDate.getTime() };
   } catch {
-    // What cannot be read here, its server has told already.
+    // The server that uses an unreadable file has already reported it.
   }
 }
 

@@ -4,7 +4,6 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -12,6 +11,7 @@ import { type ExternalIssuer, issuerOfAddress } from '#domain/pki/certificates/e
 import { type ExternalRequest, seenBy } from '#domain/pki/certificates/external-request.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaSettings } from './ca-ports.ts';
 import { type IssuerPorts, requestFromIssuer } from './external-enrolment.ts';
@@ -37,19 +37,9 @@ interface DuePerson {
 
 /** Gives the function that stops it; an issuer that takes its time is not waited for. */
 export function startExternalEnrolment(options: ExternalCertificatesOptions): () => void {
-  const stopped = new AbortController();
-  const { signal } = stopped;
-  const run = async (): Promise<void> => {
-    while (!signal.aborted) {
-      await sleep(POLL_MS, undefined, { signal }).catch(() => {});
-      if (!signal.aborted) await enrolDuePeople(options, signal);
-    }
-  };
-  run().catch((error: Error) => {
-    if (!signal.aborted)
-      options.log.error({ error: error.message }, 'certificate requests to external CAs have stopped');
-  });
-  return () => stopped.abort();
+  const run = (signal: AbortSignal): Promise<void> => enrolDuePeople(options, signal);
+  return startJobs(options.log, [{ name: 'external-enrolment', intervalMs: POLL_MS, run, detached: true }])
+    .stop;
 }
 
 /** One round. An issuer that does not answer is left alone until the next. */

@@ -213,7 +213,8 @@ function readIssued(
   const unusable = (why: string) => ({ kind: 'useless', why }) as const;
   if (!own) return unusable('the CA returned a certificate for a different key');
   if (!bindsAddress(own, address)) return unusable(`the issued certificate does not contain ${address}`);
-  if (isCa(own) || !allowsMailUsage(own, 'sign')) return unusable('the issued certificate is not valid for signing email');
+  if (isCa(own) || !allowsMailUsage(own, 'sign'))
+    return unusable('the issued certificate is not valid for signing email');
   if (own.notAfterMs <= atMs) return unusable('the issued certificate has already expired');
   return { kind: 'good', own, above: issuerChain(own, all).filter(isCa) };
 }

@@ -21,6 +21,7 @@ import {
 import { SHOWN_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
@@ -39,7 +40,7 @@ export interface RequestedCertificate {
 
 interface IssuedCertificates {
   readonly certificates: readonly { readonly certificate: X509Certificate; readonly authorityId: string }[];
-  /** Issuers that are told along. */
+  /** Issuer certificates to append to the file. */
   readonly chain: readonly X509Certificate[];
 }
 
@@ -59,8 +60,6 @@ export function startCertificateIssuer(
 ): () => void {
   const { log, nowMs } = ports;
   const issuedAt = new Map<string, number[]>();
-  let running: Promise<void> = Promise.resolve();
-  let busy = false;
 
   async function poll(): Promise<void> {
     for (const expected of requested) {
@@ -79,21 +78,8 @@ export function startCertificateIssuer(
     }
   }
 
-  const timer = setInterval(() => {
-    if (busy) return;
-    busy = true;
-    running = poll()
-      .catch((error: Error) =>
-        log.warn({ error: error.message }, 'could not issue a certificate for the gateway'),
-      )
-      .finally(() => {
-        busy = false;
-      });
-  }, POLL_MS);
-  return () => {
-    clearInterval(timer);
-    void running;
-  };
+  return startJobs(log, [{ name: 'process-certificates', intervalMs: POLL_MS, run: poll, detached: true }])
+    .stop;
 }
 
 /** `none`: there is no certificate for this key that says what it should. */

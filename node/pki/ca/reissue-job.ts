@@ -2,7 +2,7 @@
  * Issues the certificates of many people anew, as `domain/pki/certificates/reissue.ts` has it, on one gateway at a time.
  *
  * Nothing is kept here that is needed to go on: after a restart, or on another gateway, whoever has no new certificate is
- * next. Who fails is tried again ROUNDS_MAX times and then told in the report.
+ * next. A failure is attempted ROUNDS_MAX times in all and then listed in the report.
  */
 
 import { randomUUID } from 'node:crypto';

@@ -20,7 +20,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { type LookupResult, NOT_FOUND } from './lookup-result.ts';
 import { isKeyServer, querySource } from './sources.ts';
 
-const CACHE_MS = 3_600_000; // A partner who is told to publish his key is written to again within the hour.
+const CACHE_MS = 3_600_000; // A key that a partner publishes on request is found within the hour.
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.
 const RETRY_WAIT_MS = 2000; // Messages that wait for a failing server must not occupy the workers.
 const REFRESH_MS = 20 * CACHE_MS; // With the time until a key comes round, a partner's revocation reaches us within a day.

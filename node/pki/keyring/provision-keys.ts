@@ -31,7 +31,7 @@ export function keyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
   async function provision(address: string, method: 'smime' | 'openpgp'): Promise<void> {
     const domain = ports.models.people.domainOf(address);
     const person = ports.models.people.person(address);
-    if (!domain || (!person && !domain.settings.enrolAtFirstNeed)) return; // The mail is told: no key of the sender.
+    if (!domain || (!person && !domain.settings.enrolAtFirstNeed)) return; // The pipeline then reports that the sender has no key.
     const { writable, reason } = await ports.ledger.status();
     if (!writable) throw new LogError('no-quorum', reason); // Before a key is made that could not be recorded.
     const name = person?.name ?? domainOfKeys(address) ?? '';

@@ -1,4 +1,4 @@
-/** What a person or a mail domain signs with: what is there and good for long enough, else made at need. */
+/** The signing keys of a user or a mail domain: existing ones that are valid for long enough, otherwise new ones. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';

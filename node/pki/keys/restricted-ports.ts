@@ -1,5 +1,5 @@
 /**
- * What `protect` alone may ask of the `keys` process, on a socket of its own: passwords of partners that are told or used.
+ * What `protect` alone may ask of the `keys` process, on a socket of its own: external users' passwords in plaintext.
  *
  * The other processes never get a password in clear by this port: a login is compared inside `keys`
  * (`checkPdfPassword`), and an operator sees one only behind a recorded reason (`showPdfPassword`), both in `port.ts`.

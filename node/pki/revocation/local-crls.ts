@@ -1,6 +1,6 @@
 /**
  * Revocation lists in a folder of this machine: of authorities that no address leads to, put there by an administrator or
- * a program of his. Each file is one list, in DER or PEM; what is none is told in the log, once.
+ * a script. Each file is one CRL, in DER or PEM; any other file is logged once.
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -26,7 +26,7 @@ export interface FollowedLog {
   stop(): void;
 }
 
-/** Resolves when all that is in the log now is known. `onChange` is told what comes later about authorities. */
+/** Resolves when all that is in the log now is known. `onChange` is called for later changes to CAs. */
 export async function followLog(
   ledger: Pick<LedgerPort, 'subscribe' | 'snapshots'>,
   onChange: () => void,

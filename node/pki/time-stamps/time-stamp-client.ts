@@ -147,7 +147,9 @@ export async function requestTimeStamp(
   const { problem, identity } = await judge.validateSigner(request);
   // Whoever reads the signature asks that himself, and perhaps years later.
   if (problem !== null && problem !== 'revocation-unknown') {
-    return failed(`the certificate of ${identity.name} is not acceptable: ${PROBLEM_TEXTS[problem] ?? problem}`);
+    return failed(
+      `the certificate of ${identity.name} is not acceptable: ${PROBLEM_TEXTS[problem] ?? problem}`,
+    );
   }
   return { kind: 'stamped', token: read.token, atMs: stamp.atMs, authority: identity.name };
 }

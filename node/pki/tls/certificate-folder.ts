@@ -79,7 +79,10 @@ export function followCertificate(
       previous = found.cert;
       on(found);
     } catch (error) {
-      log.error({ error: (error as Error).message }, 'could not read the TLS certificate from the internal CA');
+      log.error(
+        { error: (error as Error).message },
+        'could not read the TLS certificate from the internal CA',
+      );
     }
   };
   poll();

@@ -55,7 +55,7 @@ export function certificateValidator(
   models: ReadModels,
   validate: Omit<ValidateClient, 'close'>,
   nowMs: () => number,
-  /** Told of a signer whose way up ends with an authority that is not trusted. */
+  /** Called for a signer whose chain ends at an untrusted CA. */
   onUntrusted: (signer: X509Certificate, authority: X509Certificate) => void = () => {},
 ): CertificateValidator {
   let revision = '';

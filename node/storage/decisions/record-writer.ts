@@ -2,7 +2,7 @@
  * Keeps records of decisions on disk, sealed, for a stated time, and removes them then.
  *
  * Loss:   never synced, and gathered for GATHER_MS: a crash costs the last ones. The mails themselves are elsewhere.
- * Errors: what cannot be written never stops or delays a mail: `onError` is told once per row of failures, records are
+ * Errors: what cannot be written never stops or delays a mail: `onError` is called once per run of failures, records are
  *         dropped until writing works again.
  * Bounds: a file is ended after FILE_BYTES_MAX or FILE_SPAN_MS, and removed as a whole when its first record has reached the
  *         age that is set, or when all together are larger than ALL_BYTES_MAX.

@@ -20,7 +20,7 @@ export interface ClusterMember {
   readonly spoolEpoch: number;
   /** Itself, unless its spool was taken over. */
   readonly spoolOwner: string;
-  /** What it has on disk, by its own word; null when it has told nothing yet. */
+  /** The position that it reports to have on disk; null if it has not reported yet. */
   readonly ackedPosition: bigint | null;
   /** Two machines that say to be this gateway, one of them with a copy of its data; empty: there is one. */
   readonly twinHosts: readonly string[];
@@ -43,7 +43,7 @@ export interface ClusterView {
   readonly members: readonly ClusterMember[];
   /** Gateways that were removed: mails that they had accepted may still have to be taken over. */
   readonly former: readonly Pick<ClusterMember, 'node' | 'alive' | 'spoolEpoch' | 'spoolOwner'>[];
-  /** The gateway that was told to give away its mails, or null. */
+  /** The gateway that is handing over its messages, or null. */
   readonly departure: Departure | null;
   readonly spoolEpoch: number;
   /**
@@ -64,6 +64,6 @@ export interface ClusterPort {
    * the engine forgets it. What stands afterwards.
    */
   renewSpool(epoch: number): Promise<{ renewed: boolean; epoch: number; owner: string }>;
-  /** One gateway at a time does a chore: true for the one that holds its leased lock, renewed by asking. */
+  /** A job runs on one gateway at a time. True if this one holds its lock; each call renews the lease. */
   leads(job: string): Promise<boolean>;
 }

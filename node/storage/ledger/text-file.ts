@@ -83,7 +83,8 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
   return {
     put(text) {
       const bytes = Buffer.from(text, 'base64url');
-      if (bytes.length >= TEXT_BYTES_MAX) throw new RangeError(`a read model text of ${bytes.length} bytes is too large`);
+      if (bytes.length >= TEXT_BYTES_MAX)
+        throw new RangeError(`a read model text of ${bytes.length} bytes is too large`);
       if (used + bytes.length > PIECE_BYTES) keepLast();
       const start = last.start + used;
       if (bytes.length > PIECE_BYTES) {
@@ -128,8 +129,7 @@ export function textsIn({ made, kept, keeps }: Files): TextStore {
         hash = hashOf(before, bytes);
         if (keeps) file = before;
       }
-      if (hash.copy().digest('hex') !== sha256)
-        throw new Error('the texts of the snapshot are missing');
+      if (hash.copy().digest('hex') !== sha256) throw new Error('the texts of the snapshot are missing');
     },
   };
 }

@@ -10,7 +10,7 @@ import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
 
 /**
  * `dsn` and `notice` never lead to another report (RFC 3461 §6, RFC 3834 §2). `copy`: beside the one that the recipient gets;
- * when it cannot be delivered, an operator is told, since its sender knows nothing of it.
+ * when it cannot be delivered, an operator is alerted, since its sender knows nothing of it.
  */
 export type QueuedKind = 'mail' | 'dsn' | 'notice' | 'copy';
 
@@ -53,7 +53,7 @@ export interface QueueHeader {
 
 export interface QueuedForWebmail {
   readonly server: string;
-  /** What the server is told beside the sealed mail (node/partners/webmail/protocol/delivery.ts). */
+  /** Metadata sent to the server with the sealed message (node/partners/webmail/protocol/delivery.ts). */
   readonly delivery: object;
   /** Octets in front of the sealed mail: its header for reports to the sender, which no webmail server sees. */
   readonly headerBytes: number;

@@ -71,7 +71,7 @@ function readJournal(layout: Layout): Known {
   known.set(layout, now);
   if (size === now.readAt) return now;
   const texts = new Map<string, string>();
-  /** One string for all mails that were told the same. */
+  /** Messages with the same reply share one string. */
   const shared = (text: string): string => {
     const first = texts.get(text) ?? text;
     if (first === text) texts.set(text, text);

@@ -64,7 +64,7 @@ export function readWebmailState(layout: Pick<Layout, 'webmailState'>): WebmailS
 export interface WebmailFile {
   readonly v: 1;
   readonly servers: readonly WebmailRoute[];
-  /** What each server is told (node/partners/webmail/protocol/shared-settings.ts). */
+  /** The settings sent to each server (node/partners/webmail/protocol/shared-settings.ts). */
   readonly settings: object;
 }
 

@@ -1,6 +1,6 @@
 /**
  * The folder of held mails: `<holdId>.sgf`, sealed like the spool, beside it `<holdId>.json` with what an operator may
- * see, and `<holdId>.release`, the wish that it goes back into the line.
+ * see, and `<holdId>.release`, a request to return it to the pipeline.
  *
  * Only `protect` holds and releases, so that nothing is ever put over a mail that is on its way; whoever else wants a
  * mail released asks for it. A released mail is spooled again under its own spool id and decided anew. Parts of one mail
@@ -28,7 +28,7 @@ import { whileUnchanged } from '#node/platform/files/while-unchanged.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from './spool-id.ts';
 
-/** What is told of a held mail (queue tools, page); a storage format. */
+/** What the CLI and the admin UI show of a quarantined message. A storage format. */
 export interface HeldMail {
   readonly v: 1;
   readonly holdId: string;

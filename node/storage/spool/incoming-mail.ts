@@ -73,7 +73,7 @@ export class IncomingMail {
   /** `bytes` must not change afterwards. A promise asks to wait with the next piece; it never rejects. */
   push(bytes: Uint8Array): Promise<void> | undefined {
     this.#sizeBytes += bytes.length;
-    if (this.#failure !== null) return undefined; // Told at the end of the mail.
+    if (this.#failure !== null) return undefined; // Reported at the end of the message.
     if (this.#file !== null) return this.#stream(this.#sealer.push(bytes));
     this.#held.push(bytes);
     this.#heldBytes += bytes.length;
@@ -101,7 +101,7 @@ export class IncomingMail {
     try {
       await this.#folders.readySync.sync();
     } catch (error) {
-      // The mail may be on its way already; then it arrives twice, because the sender is told 4xx.
+      // The mail may be on its way already; then it arrives twice, because the sender gets a 4xx reply.
       rmSync(target, { force: true });
       throw error;
     }

@@ -88,7 +88,7 @@ export class Sealer {
     return BOX_END + this.#lateChunks * (CHUNK_BYTES + TAG_BYTES);
   }
 
-  /** After `end`, once. Throws when the header is longer than `beginLate` was told. */
+  /** After `end`, once. Throws when the header is longer than the size passed to `beginLate`. */
   front(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const plain = Buffer.alloc(this.#lateChunks * CHUNK_BYTES, SPACE);
@@ -239,7 +239,8 @@ class ChunkReader {
     this.#chunkCount = Math.max(1, Math.ceil(this.#sealedBytes / (CHUNK_BYTES + TAG_BYTES)));
     this.plainBytes = this.#sealedBytes - this.#chunkCount * TAG_BYTES;
     const lastChunkBytes = this.#sealedBytes - (this.#chunkCount - 1) * (CHUNK_BYTES + TAG_BYTES);
-    if (this.plainBytes < 4 || lastChunkBytes < TAG_BYTES) throw new SealedFileError('sealed file is truncated');
+    if (this.plainBytes < 4 || lastChunkBytes < TAG_BYTES)
+      throw new SealedFileError('sealed file is truncated');
     this.#chunk(this.#chunkCount - 1); // Finds a cut-off tail before anything is read.
   }
 

@@ -1,8 +1,8 @@
 /**
- * The reading side of the spool, for `protect`: tells every sealed mail that lies in `ready`, soon after it came.
+ * The reading side of the spool, for `protect`: reports each sealed message in `ready` shortly after it arrives.
  *
- * `fs.watch` rings the door; a scan at the start and every SCAN_MS finds what it missed (its queue may overflow). The
- * same mail is told again by each scan until it is under way or removed.
+ * `fs.watch` signals new files; a scan at the start and every SCAN_MS finds what it missed (its queue may overflow). The
+ * same message is reported by every scan until it is in progress or removed.
  */
 
 import { mkdirSync, statSync, watch } from 'node:fs';
@@ -11,7 +11,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { spoolIdOfFile } from './spool-id.ts';
 
-const SCAN_MS = 2000; // What the door bell missed waits this long at most.
+const SCAN_MS = 2000; // The longest that a file missed by the watcher waits.
 
 export interface SpooledFile {
   readonly spoolId: string;
@@ -26,7 +26,7 @@ export interface SpoolReader {
   stop(): void;
 }
 
-/** While `isHalted`, nothing is told; nor is a mail that `isInProgress`. */
+/** Reports nothing while `isHalted`, and skips messages for which `isInProgress` is true. */
 export function spoolReader(
   layout: Layout,
   onMail: (mail: SpooledFile) => void,
@@ -38,7 +38,7 @@ export function spoolReader(
   let stopped = false;
   let timer: NodeJS.Timeout | null = null;
 
-  /** A listing or an event may be older than the end of its mail: what is gone is not told. */
+  /** A listing or an event may be stale, so files that no longer exist are skipped. */
   function emit(name: string, again: boolean): void {
     const spoolId = spoolIdOfFile(name);
     if (spoolId === null || stopped || isInProgress(spoolId)) return;

@@ -1,5 +1,5 @@
 /**
- * The writing side of the spool: mails sealed to the spool key, durable before anyone is told 250.
+ * The writing side of the spool: mails sealed to the spool key, durable before the 250 reply.
  *
  * Of the safe ways to write (octets synced before the name appears, name synced before 250), measured with 10 KB mails
  * and 20 at a time on ext4: one file a mail, one O_DSYNC write, rename, one folder sync for all mails that wait. CPU a
@@ -55,7 +55,7 @@ export class SpoolWriter {
     this.#folders = { ...options, readySync, spares };
   }
 
-  /** Removes what an earlier run left unfinished: nobody was told 250 for it. */
+  /** Removes what an earlier run left unfinished: none of it was acknowledged with 250. */
   static async open(options: SpoolWriterOptions): Promise<SpoolWriter> {
     for (const name of readdirSync(options.incoming)) {
       rmSync(join(options.incoming, name), { force: true, recursive: true });

@@ -3,7 +3,7 @@
  *
  * Shape:  files of lines below `folder`, of a bounded size (rotated-file.ts).
  * Loss:   never synced, and gathered for GATHER_MS: a crash costs the last lines. The mails themselves are elsewhere.
- * Errors: a journal that cannot be written never stops a mail: `onError` is told once per row of failures, lines are
+ * Errors: a journal that cannot be written never stops a mail: `onError` is called once per run of failures, lines are
  *         dropped until writing works again.
  */
 import { type RotatedFileOptions, rotatedFile } from '#node/platform/files/rotated-file.ts';

@@ -1,5 +1,5 @@
 /**
- * Names of OpenPGP's algorithms as the reader is told them, which are weak, and what the library may read.
+ * OpenPGP algorithms: their display names, which of them are weak, and which the library may read.
  *
  * Policy: old ones are read, each named; SHA-1 never makes a signature valid; what
  * has no integrity protection is never opened. The lenient settings are given per call, only on the reading path.

@@ -31,7 +31,7 @@ import { allPackets, plainOctets } from './packet-list.ts';
 import { bodyOf, type PacketPlace, packetsOf, TAG } from './packets.ts';
 import { type FindSigners, verifySignatures } from './verify.ts';
 
-// What can be told of an encrypted OpenPGP message without a key: whom it is for, and how its data is protected.
+// What an encrypted OpenPGP message reveals without a key: its recipients and how its data is protected.
 
 const RECIPIENTS_MAX = 1_000; // As many as an envelope may have; each session key packet has at least 40 octets.
 
@@ -178,7 +178,7 @@ export async function openOpenPgp(request: OpenRequest): Promise<Opening> {
   return notOpened({
     ...reportOf(parts, found.recipient, null, 'failed'),
     reason: 'damaged, or not for this key',
-    // The library has every other cipher. Only the reader is told, who has the key.
+    // The library has every other cipher. This is reported only to the recipient, who holds the key.
     ...(found.candidates.some(({ algorithm }) => algorithm === 'idea') && { unknownMethod: 'IDEA' }),
   });
 }
@@ -238,7 +238,7 @@ function keyName(key: Key, keyId: string | null): NamedAlgorithm | null {
   return part ? publicKeyName(part.getAlgorithmInfo()) : null;
 }
 
-/** Null when it does not decrypt; the failure's kind is not told, not even here. */
+/** Returns null if decryption fails. The cause is deliberately not reported, even internally. */
 async function decrypted(
   binary: Uint8Array,
   parts: EncryptedParts,

@@ -2,7 +2,7 @@
  * Encryption of a PDF by password: AES-256 revision 6, or AES-128 revision 4 where policy asks for it.
  *
  * There is no owner password, only random octets in its place: with an empty one some readers open the file to anybody.
- * The permissions (print, copy, read aloud; no change) are a wish that a reader may ignore; what protects is the password.
+ * The permissions (print, copy, read aloud; no change) are advisory and a viewer may ignore them; only the password protects the file.
  */
 import { Buffer } from 'node:buffer';
 import { type Cipheriv, createCipheriv, createHash, randomBytes } from 'node:crypto';

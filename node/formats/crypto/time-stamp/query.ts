@@ -75,6 +75,9 @@ function rejectionReason(status: BerCursor): string {
     (bit) => (bits[Number(bit) >> 3] ?? 0) & (0x80 >> (Number(bit) & 7)),
   );
   const own = words && !words.atEnd ? words.next().text().slice(0, STATUS_TEXT_MAX) : '';
-  const reasons = [known === undefined ? '' : (FAILURES[Number(known)] ?? ''), own && `server message: ${own}`];
+  const reasons = [
+    known === undefined ? '' : (FAILURES[Number(known)] ?? ''),
+    own && `server message: ${own}`,
+  ];
   return reasons.filter((text) => text !== '').join('; ') || 'the server gave no reason';
 }

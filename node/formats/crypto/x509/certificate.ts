@@ -76,7 +76,8 @@ export class X509Certificate {
     }
     this.serial = serialText(this.serialOctets);
     // RFC 5280 §4.1.1.2: the algorithm inside must be the one outside.
-    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0) throw malformed('mismatched signature algorithms');
+    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0)
+      throw malformed('mismatched signature algorithms');
     this.issuer = readName(fields.next(TAG.sequence));
     const validity = fields.sequence();
     this.notBeforeMs = validity.next().time();

@@ -224,7 +224,8 @@ export class Crl {
 
     const fields = tbs.children();
     fields.optional(TAG.integer);
-    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0) throw malformed('mismatched signature algorithms');
+    if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0)
+      throw malformed('mismatched signature algorithms');
     this.issuer = readName(fields.next(TAG.sequence));
     this.thisUpdateMs = fields.next().time();
     const hasNext = fields.peek === TAG.utcTime || fields.peek === TAG.generalizedTime;

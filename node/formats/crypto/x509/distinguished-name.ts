@@ -60,7 +60,8 @@ export function readName(from: BerElement): DistinguishedName {
     while (!set.atEnd) attributes.push(readAttribute(set.sequence()));
     if (attributes.length === 0) throw malformed('an empty relative name');
     relative.push(attributes);
-    if (relative.length > ATTRIBUTES_MAX || attributes.length > ATTRIBUTES_MAX) throw malformed('name has too many attributes');
+    if (relative.length > ATTRIBUTES_MAX || attributes.length > ATTRIBUTES_MAX)
+      throw malformed('name has too many attributes');
   }
   const keys = relative.map(keyOfRelative);
   return { der: from.raw, relative, keys, key: keys.join(',') };

@@ -33,10 +33,7 @@ export function mailProfileViolations(
     [certificate.notAfterMs > nowMs, 'expired before it is issued'],
     [certificate.notAfterMs <= issuer.notAfterMs, 'expires after its CA'],
     // §7.1.4.1: octet by octet.
-    [
-      Buffer.compare(certificate.issuer.der, issuer.subject.der) === 0,
-      "issuer does not match the CA's name",
-    ],
+    [Buffer.compare(certificate.issuer.der, issuer.subject.der) === 0, "issuer does not match the CA's name"],
     [sameKeyId(certificate, issuer), 'authority key identifier is not that of the authority'],
     [extendedKeyUsage?.includes(OID.emailProtection) === true, 'not for mail protection'],
     [!extendedKeyUsage?.some((usage) => !ALLOWED_USAGES.includes(usage)), 'for more than mail'],

@@ -2,7 +2,7 @@
  * Builds the paths from a certificate to trust anchors that hold (RFC 5280 §6, RFC 4158), revocation aside.
  *
  * Depth first over candidates by name and key identifier. A cross-certified mesh cannot make it long: depth and the number
- * of verified signatures are limited. When none holds, the fault of the one that came furthest is told.
+ * of verified signatures are limited. If no path is valid, the fault of the most promising one is reported.
  */
 import type { X509Certificate } from './certificate.ts';
 import type { CertificatePool } from './certificate-pool.ts';
@@ -36,7 +36,7 @@ export function* pathsOf(leaf: X509Certificate, request: PathRequest): Generator
   return search.fault ?? { problem: 'no-path', certificate: leaf };
 }
 
-/** How far a fault lets us believe that this was the path meant; larger is told in preference. */
+/** How strongly a fault suggests that this was the intended path. The highest is reported. */
 const FAULT_PRIORITY: Readonly<Record<PathProblem, number>> = {
   'no-path': 0,
   'bad-signature': 1,

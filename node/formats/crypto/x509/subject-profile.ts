@@ -80,7 +80,10 @@ export function subjectViolations(certificate: X509Certificate, kind: SubjectKin
   return violated([
     [attributes.every(({ oid }) => ALLOWED[kind].includes(oid)), only],
     [new Set(attributes.map(({ oid }) => oid)).size === attributes.length, 'a duplicate name attribute'],
-    [attributes.every(({ value }) => /[\p{L}\p{N}]/u.test(value)), 'a name attribute without meaningful content'],
+    [
+      attributes.every(({ value }) => /[\p{L}\p{N}]/u.test(value)),
+      'a name attribute without meaningful content',
+    ],
     [
       attributes.every(({ oid, value }) => [...value].length <= (CHARACTERS_MAX[oid] ?? 256)),
       'a part of the name that is too long',

@@ -82,7 +82,7 @@ function mixed(colour: Colour, opacity: number): Colour | null {
 
 const clamp = (share: number): number => Math.min(1, Math.max(0, share));
 
-/** The colour, or black or white where it could not be told from its background. */
+/** The colour, or black or white if it would be unreadable on its background. */
 export function readableOn(colour: Colour, background: Colour): Colour {
   const [light, dark] = [luminance(colour), luminance(background)].sort((a, b) => b - a) as [number, number];
   if ((light + 0.05) / (dark + 0.05) >= CONTRAST_MIN) return colour;

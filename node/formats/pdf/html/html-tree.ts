@@ -1,7 +1,7 @@
 /**
  * HTML of a mail to a small tree of elements and text; htmlparser2 repairs what is left open.
  *
- * Every limit ends in a shorter page, never in an error; what was cut is told to the caller, who attaches the whole.
+ * Every limit ends in a shorter page, never in an error; truncation is reported to the caller, which attaches the original.
  */
 import { Parser } from 'htmlparser2';
 

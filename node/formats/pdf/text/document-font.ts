@@ -174,7 +174,7 @@ class GlyphString {
     this.#owed = before + (advance - dx - this.#font.face.advanceOf(id)) * 1000;
   }
 
-  /** The widest glyph stands for the text; the others (dots, marks) for nothing, and readers are told so. */
+  /** The widest glyph stands for the text; the others (dots, marks) are marked as having no text. */
   together(means: string, glyphs: readonly Glyph[]): void {
     const widest = glyphs.reduce((a, b) => (b.advance > a.advance ? b : a));
     if (glyphs.some((glyph) => glyph !== widest && glyph.advance !== 0)) {

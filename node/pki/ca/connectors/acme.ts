@@ -136,7 +136,8 @@ async function completeChallenge(attempt: Attempt, open: OpenOrder, order: Order
   const { status, challenges } = await authorizationOf(attempt, order);
   if (status === 'valid') return later(attempt, open, order);
   const found = challenges.flatMap((item) => mailChallengeSchema.safeParse(item).data ?? []);
-  if (!found[0]) throw new AcmeError({ kind: 'failed', why: 'the server offers no email challenge (RFC 8823)' });
+  if (!found[0])
+    throw new AcmeError({ kind: 'failed', why: 'the server offers no email challenge (RFC 8823)' });
   const { url, from, token } = found[0];
   return later(attempt, { ...open, challenge: { url, from, token } }, waits);
 }

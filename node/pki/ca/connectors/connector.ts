@@ -2,7 +2,7 @@
  * What a protocol for certificates of other authorities has to do: one question, one answer. Everything else is done for
  * all of them alike: key and request, the log, the check of the answer, asking again, renewal (node/pki/ca/external-enrolment.ts).
  *
- * Shape:  a request (PKCS#10) → certificates, or patience, or a reason.
+ * Shape:  a request (PKCS#10) → certificates, a time to retry, or a reason for the failure.
  * Errors: never rejects for what the server does or the network; rejects as `keys` does.
  */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';

@@ -125,8 +125,7 @@ async function parseResponse(
   const askAtMs = retryAfter(end, nowMs());
   if (status === 202) return { kind: 'later', askAtMs: askAtMs ?? nowMs() + LATER_MS, resume: operation };
   if (status === 401) return { kind: 'failed', why: 'the server rejected the user name or password' };
-  if (status === 404)
-    return { kind: 'failed', why: 'no EST server found at this URL (HTTP status 404)' };
+  if (status === 404) return { kind: 'failed', why: 'no EST server found at this URL (HTTP status 404)' };
   if (status !== 200) {
     const why = errorText(end) || `the server returned HTTP status ${status}`;
     if (status >= 400 && status < 500) return { kind: 'refused', why };

@@ -22,13 +22,17 @@ export function readPin(source: PinSource | undefined): PinRead {
   if (!source) return { pin: null, problem: 'no PIN is set: enter it with `sealgate hsm unlock`' };
   const folder = process.env.CREDENTIALS_DIRECTORY;
   if (source.credential !== undefined && !folder)
-    return { pin: null, problem: `systemd provided no credentials, so ${source.credential} is not available` };
+    return {
+      pin: null,
+      problem: `systemd provided no credentials, so ${source.credential} is not available`,
+    };
   const path = source.file ?? join(folder!, source.credential!);
   try {
     const pin = readPasswordFile(path).replace(/[\r\n]+$/, '');
     if (pin === '') return { pin: null, problem: `${path} is empty` };
     // Not tried: it would cost one of the few attempts.
-    if (/[\r\n]/.test(pin)) return { pin: null, problem: `${path} has several lines: it must contain only the PIN` };
+    if (/[\r\n]/.test(pin))
+      return { pin: null, problem: `${path} has several lines: it must contain only the PIN` };
     return { pin };
   } catch (error) {
     if (error instanceof TextFileError) return { pin: null, problem: error.message };

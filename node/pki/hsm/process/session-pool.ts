@@ -3,7 +3,7 @@
  *
  * A token may have fewer sessions than are set: then the operation waits for one of those that are open.
  *
- * A module may take seconds, or never come back: the caller is told `slow` after his time, his thread stays out until the module
+ * A module may take seconds, or never come back: the call fails with `slow` at its timeout, its thread stays busy until the module
  * has answered, and the others serve on. Threads cannot be ended inside a module; when all hang, `isStuck` says that only another
  * process helps.
  */

@@ -36,7 +36,7 @@ export interface TokenOptions {
 }
 
 export interface Token extends HsmPort, Pick<HsmConsolePort, 'state' | 'unlock' | 'trustedKeys'> {
-  /** Whether the token keeps what it was told about a sealing key (thread/key-protection.ts). */
+  /** Whether the token enforces the attributes of a sealing key (thread/key-protection.ts). */
   guard(request: { id: string }): Promise<string | null>;
 }
 

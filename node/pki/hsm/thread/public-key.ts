@@ -38,8 +38,7 @@ export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
   if (!curve) throw new HsmError('wrong-key-type', 'a key on a curve that Sealgate does not use');
   const point = written!.subarray(-(2 * curve.bytes + 1)); // In an OCTET STRING, as it should be, or bare.
   const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(written![0]!);
-  if (!isPoint)
-    throw new HsmError('wrong-key-type', 'the module returned an EC point in an unknown format');
+  if (!isPoint) throw new HsmError('wrong-key-type', 'the module returned an EC point in an unknown format');
   const x = point.subarray(1, 1 + curve.bytes);
   const y = point.subarray(1 + curve.bytes);
   return spkiFrom({ kty: 'EC', crv: crv!, x: x.toString('base64url'), y: y.toString('base64url') });

@@ -81,8 +81,7 @@ const ERROR_HINTS: Readonly<Record<number, string>> = {
   [pkcs11.CKR_SESSION_READ_ONLY]: 'the token is write-protected',
   [pkcs11.CKR_TOKEN_WRITE_PROTECTED]: 'the token is write-protected',
   [pkcs11.CKR_DEVICE_MEMORY]: 'the token is full',
-  [pkcs11.CKR_USER_PIN_NOT_INITIALIZED]:
-    'the token has no user PIN yet: its security officer must set one',
+  [pkcs11.CKR_USER_PIN_NOT_INITIALIZED]: 'the token has no user PIN yet: its security officer must set one',
   [pkcs11.CKR_PIN_EXPIRED]: "the PIN has expired: change it with the vendor's tool",
 };
 
@@ -164,11 +163,22 @@ function runJob(job: ThreadJob): ThreadResult {
       const message = (error as Error).message;
       if (rv === pkcs11.CKR_USER_NOT_LOGGED_IN) return { kind: 'log-in', threadId };
       if (rv === pkcs11.CKR_SESSION_COUNT)
-        return { kind: 'no-session', message: `all sessions of the token are in use by other programs (${message})` };
+        return {
+          kind: 'no-session',
+          message: `all sessions of the token are in use by other programs (${message})`,
+        };
       if (NOT_SUPPORTED.includes(rv))
-        return { kind: 'refused', code: 'not-supported', message: `the module does not support this operation: ${message}` };
+        return {
+          kind: 'refused',
+          code: 'not-supported',
+          message: `the module does not support this operation: ${message}`,
+        };
       if (WRONG_KEY.includes(rv))
-        return { kind: 'refused', code: 'wrong-key-type', message: `the key does not permit this operation: ${message}` };
+        return {
+          kind: 'refused',
+          code: 'wrong-key-type',
+          message: `the key does not permit this operation: ${message}`,
+        };
       // NSS says CKR_HOST_MEMORY of a key whose login has ended.
       const lacksLogin = job.operation !== 'logIn' && job.operation !== 'look' && isSurelyPublic();
       forget();

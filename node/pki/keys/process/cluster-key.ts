@@ -55,7 +55,8 @@ export class ClusterKey {
       fresh.fill(0);
       sealed = await vault.put(name, box, { onlyIfAbsent: true });
     }
-    if (!sealed) throw new KeysError('unavailable', `${node} has not received the cluster key from another gateway yet`);
+    if (!sealed)
+      throw new KeysError('unavailable', `${node} has not received the cluster key from another gateway yet`);
     return new ClusterKey(holder, openClusterKeys(node, nodeKey, tokens, sealed));
   }
 
@@ -182,6 +183,5 @@ export class ClusterKey {
 async function selfTest(key: AnyClusterKey): Promise<void> {
   const secret = randomBytes(CLUSTER_KEY_BYTES);
   const opened = await key.unwrap('try', await key.wrap('try', secret));
-  if (!opened?.equals(secret))
-    throw new KeysError('unavailable', 'the HSM cannot decrypt what it encrypted');
+  if (!opened?.equals(secret)) throw new KeysError('unavailable', 'the HSM cannot decrypt what it encrypted');
 }

@@ -55,7 +55,7 @@ export class SealingKeys {
     pkcs8.fill(0);
   }
 
-  /** Reads what other gateways have begun; `series`: one that must be there, though it may not have been told here yet. */
+  /** Loads the series that other gateways have started. `series` must exist, even if it is not listed here yet. */
   async refresh(series: number): Promise<void> {
     const all = new Set([...(await this.#vaultKeys.series(this.#name)), FIRST_SERIES, series]);
     for (const item of all) {
@@ -155,7 +155,7 @@ export class ClusterSecrets {
     mac.fill(0);
   }
 
-  /** Reads what other gateways have begun; `series`: one that must be there, though it may not have been told here yet. */
+  /** Loads the series that other gateways have started. `series` must exist, even if it is not listed here yet. */
   async refresh(series: number): Promise<void> {
     await this.spool.refresh(series);
     await this.decisions.refresh(series);

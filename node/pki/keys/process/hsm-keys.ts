@@ -75,7 +75,7 @@ export interface HsmKeysDeps {
   ask(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult>;
 }
 
-/** By the type of the key. Modules are told to let every key sign, also one that opens mail. */
+/** By the type of the key. Every key is generated with permission to sign, including decryption keys. */
 const PROOFS: Readonly<Record<string, SignatureScheme>> = {
   rsa: { scheme: 'rsa-pkcs1', hash: 'sha256' },
   ec: { scheme: 'ecdsa', hash: 'sha256' },

@@ -106,14 +106,15 @@ export class MasterKeyJob {
   #report(problem: string): void {
     if (problem === this.#problem) return;
     this.#problem = problem;
-    if (problem !== '') this.#ports.log.warn({ problem }, 'the cluster key is not yet in its configured store');
+    if (problem !== '')
+      this.#ports.log.warn({ problem }, 'the cluster key is not yet in its configured store');
   }
 
   async #move(state: KeyHomeState, { number, to }: KeyMove): Promise<void> {
     const { node, ledger, replacing, log, leads } = this.#ports;
     if (!(await leads(JOB))) return;
     const { holders, removals } = await this.#gateways(state);
-    // The move was begun by what was told then: a token may have been swapped since.
+    // A token may have been swapped since the move was started.
     const unfit = state.tokens.find(
       (published) =>
         published.lacks?.to === 'seal' && holders.some((holder) => holder.node === published.node),
@@ -211,7 +212,7 @@ export class OwnToken {
 
   /**
    * A copy may have the serial number of its original, as SoftHSM's has. It shows only by lacking a key that the other has made. Then it
-   * is told as a token of its own, and so everybody sees which trust is missing.
+   * is published as a separate token, which shows which trust is missing.
    */
   noteClusterKey(isThere: boolean): void {
     this.#lacksClusterKey = !isThere;
@@ -244,7 +245,7 @@ export class OwnToken {
       this.#lacksClusterKey && state.tokens.some((item) => item.node !== node && isSameToken(item, own));
     const token = isCopy ? `${own.token};x-copy-on=${encodeURIComponent(node)}` : own.token;
     const command = { type: 'TellToken', ...own, token, at } as const;
-    // The same may be told once more: of a gateway whose token was replaced.
+    // The same facts may need publishing again after another gateway's token was replaced.
     const requestId = `token|${node}|${stored.length}`;
     const meta = { requestId, actor: `node/${node}`, reason: '', atMs: at };
     const done = await execute(ledger, keyHomeDecider, KEY_HOME_STREAM, command, meta);

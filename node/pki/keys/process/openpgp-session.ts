@@ -142,7 +142,7 @@ interface UnpaddedSessionKey {
 const PADDING_MIN = 8;
 const KEY_BYTES = [32, 24, 16] as const; // AES-256 and Twofish; AES-192 and 3DES; AES-128, CAST5 and Blowfish
 
-/** RFC 9580 §9.3: ciphers by the length of their keys. IDEA (1) is not read; with its key the reader can be told so. */
+/** RFC 9580 §9.3: ciphers by the length of their keys. IDEA (1) is not read; its key is accepted so that this can be reported. */
 const CIPHERS: Readonly<Record<(typeof KEY_BYTES)[number], readonly number[]>> = {
   32: [9, 10],
   24: [8, 2],

@@ -124,7 +124,9 @@ function whyUnusable(key: KeyObject): string | null {
 
 function opensForItself(key: KeyObject): string | null {
   const { sharedKey, ciphertext } = encapsulate(createPublicKey(key));
-  return decapsulate(key, ciphertext).equals(sharedKey) ? null : 'the private and public parts of the key do not match';
+  return decapsulate(key, ciphertext).equals(sharedKey)
+    ? null
+    : 'the private and public parts of the key do not match';
 }
 
 /** A faulty key must be found before a wrong signature of it gives away the secret (RSA with CRT). */

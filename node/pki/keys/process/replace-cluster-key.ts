@@ -40,7 +40,7 @@ export interface ReplacementPorts {
   readonly clusterKey: ClusterKey;
   /** Begins another series of the secrets that every gateway knows. Done again it is the same. */
   beginSecrets(): Promise<void>;
-  /** Told after each value that was wrapped anew. */
+  /** Called after each value is rewrapped. */
   onProgress(done: number, of: number): void;
 }
 

@@ -3,22 +3,26 @@
  * thing: to lock it with another password.
  */
 
-import { KeysError } from '#node/pki/keys/keys-error.ts';
-import { PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
-import { addressKey } from '#domain/formats/address/address.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { createHmac, randomBytes } from 'node:crypto';
-import { generatePassword, randomBytesNeeded, type PasswordForm } from '#domain/partners/pdf/password-form.ts';
-import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
-import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
-import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
-import { secretOfRecord, type RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type LedgerPort } from '#node/storage/ledger/port.ts';
-import { type OpenedWebmailAccount, type ResetWebmailPassword, type SecretPlace } from '#node/pki/keys/port.ts';
-import { type PasswordLock } from '#domain/partners/webmail/password-lock.ts';
-import { type VaultKeys } from './vault-keys.ts';
 import { z } from 'zod';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
+import {
+  generatePassword,
+  type PasswordForm,
+  randomBytesNeeded,
+} from '#domain/partners/pdf/password-form.ts';
+import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+import { PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
+import { type RecordedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { OpenedWebmailAccount, ResetWebmailPassword, SecretPlace } from '#node/pki/keys/port.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
+import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
+import type { VaultKeys } from './vault-keys.ts';
 
 const NAME_BYTES = 16;
 const SHOWN_WITHIN_MS = 120_000; // An operator looks at once.

@@ -101,7 +101,10 @@ describe("an authority below the company's root", () => {
     };
     const root = certificate('root.pem');
     assert.match(await refusal(signed('person'), root), /not marked as a CA/);
-    assert.match(await refusal(signed('issuing')), /issuer certificate is missing: CN=Company Root, O=Company/);
+    assert.match(
+      await refusal(signed('issuing')),
+      /issuer certificate is missing: CN=Company Root, O=Company/,
+    );
     assert.match(await refusal(root), /matches the key of a CSR/);
   });
 

@@ -147,10 +147,7 @@ describe('the hsm process', () => {
       const forKey = await second.wrappingKey({});
       await assert.rejects(first.wrapSealingKey({ id: 'cluster', forKey }), { code: 'not-trusted' });
       const user = one.made.pin; // Not the security officer's.
-      assert.throws(
-        () => trustKey(one.made.settings, user, forKey),
-        /rejected the security officer PIN/,
-      );
+      assert.throws(() => trustKey(one.made.settings, user, forKey), /rejected the security officer PIN/);
       const key = Buffer.from(forKey).toString('base64');
       const trusted = await one.command(['trust', key], `${one.made.soPin}\n`);
       assert.match(trusted, /^The token trusts this key\.\nSHA-256 of the key: ([0-9a-f]{4} ?){16}\n$/);
