@@ -19,7 +19,7 @@ const MOVING_POLL_MS = 1_000;
 export function ClusterKeyCard() {
   const { t } = useTranslation();
   const { data } = useQuery({
-    queryKey: ['keyHome'],
+    queryKey: ['master-key'],
     queryFn: () => api.keyHome.status.query(), // legacy name
     refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
   });
@@ -103,7 +103,7 @@ function Move({ to, missing }: { to: MasterKeyStatus['home']; missing: MasterKey
         action={t(`${texts}.action`)}
         onClose={() => setOpened(false)}
         onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
-        onDone={() => invalidate(['keyHome'])}
+        onDone={() => invalidate(['master-key'])}
       />
     </Group>
   );

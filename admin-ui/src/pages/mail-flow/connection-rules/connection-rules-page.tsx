@@ -14,10 +14,10 @@ import { TestCard } from './test-card.tsx';
 
 export function ConnectionRulesPage() {
   const { t } = useTranslation();
-  const query = useQuery({ queryKey: ['door'], queryFn: () => api.door.state.query() }); // legacy name
+  const query = useQuery({ queryKey: ['connection-rules'], queryFn: () => api.door.state.query() }); // legacy name
   return (
     <>
-      <PageHeader title={t('door.title')} lead={t('door.lead')} />
+      <PageHeader title={t('connectionRules.title')} lead={t('connectionRules.lead')} />
       <MailFlowTabs />
       <QueryResult query={query}>
         {(state) => (
@@ -36,16 +36,19 @@ export function ConnectionRulesPage() {
 /** What this gateway refused last, with the rule that did it. */
 function RejectionsCard() {
   const { t } = useTranslation();
-  const query = useQuery({ queryKey: ['door', 'refused'], queryFn: () => api.door.refused.query() }); // legacy name
+  const query = useQuery({
+    queryKey: ['connection-rules', 'refused'],
+    queryFn: () => api.door.refused.query(),
+  }); // legacy name
   return (
     <QueryResult query={query}>
       {(rows) => (
-        <Surface title={t('door.refused')} flush>
-          {rows.length === 0 && <BodyText p="md">{t('door.nothingRefused')}</BodyText>}
+        <Surface title={t('connectionRules.refused')} flush>
+          {rows.length === 0 && <BodyText p="md">{t('connectionRules.nothingRefused')}</BodyText>}
           <RowList
-            name={t('door.refused')}
+            name={t('connectionRules.refused')}
             rows={rows}
-            cut={t('door.onlyLast')}
+            cut={t('connectionRules.onlyLast')}
             columns={[
               { label: t('list.time'), value: (row) => row.atMs, isTime: true },
               { label: t('list.address'), value: (row) => row.peer },
@@ -60,7 +63,7 @@ function RejectionsCard() {
                 <Hint long>
                   <RelativeTime atMs={row.atMs} /> ·{' '}
                   {[row.peer, row.listener, row.sender, row.recipient].filter(Boolean).join(' · ')}
-                  {row.rule !== null && ` · ${t('door.byRule', { rule: row.rule })}`}
+                  {row.rule !== null && ` · ${t('connectionRules.byRule', { rule: row.rule })}`}
                 </Hint>
               </div>
             )}

@@ -27,27 +27,28 @@ export function LimitsCard({ limits }: { limits: readonly Limit[] }) {
   const [editing, setEditing] = useState<Limit | null>(null);
   const shown = ({ name, value }: Limit): string => {
     if (typeof value === 'number') return formatNumber(value / (UNITS[name] ?? 1));
-    if (typeof value === 'string') return t(`door.sessionLog.${value as (typeof SESSION_LOGS)[number]}`);
+    if (typeof value === 'string')
+      return t(`connectionRules.sessionLog.${value as (typeof SESSION_LOGS)[number]}`);
     const checks = CHECKS.filter((check) => value?.[check] && value[check] !== 'off');
-    return checks.length === 0 ? '–' : checks.map((check) => t(`door.check.${check}`)).join('; ');
+    return checks.length === 0 ? '–' : checks.map((check) => t(`connectionRules.check.${check}`)).join('; ');
   };
   return (
-    <Surface title={t('door.limits')} flush>
+    <Surface title={t('connectionRules.limits')} flush>
       {limits.map((limit) => (
         <div key={limit.name} className="sg-row">
           <Group justify="space-between" gap="xs">
             <div>
               <RowTitle>
-                {t(`door.limit.${limit.name}`)}: {shown(limit)}
+                {t(`connectionRules.limit.${limit.name}`)}: {shown(limit)}
               </RowTitle>
-              <Hint>{t(`door.from.${limit.from}`)}</Hint>
+              <Hint>{t(`connectionRules.from.${limit.from}`)}</Hint>
             </div>
             {can('door.setLimits') && (
               <RowButton
                 onClick={() => setEditing(limit)}
-                aria-label={`${t('door.change')}: ${t(`door.limit.${limit.name}`)}`}
+                aria-label={`${t('connectionRules.change')}: ${t(`connectionRules.limit.${limit.name}`)}`}
               >
-                {t('door.change')}
+                {t('connectionRules.change')}
               </RowButton>
             )}
           </Group>
@@ -70,17 +71,17 @@ function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
   const checks = typeof draft === 'object' && draft !== null ? draft : {};
   return (
     <ReasonDialog
-      title={t(`door.limit.${name}`)}
-      explanation={t('door.limitText')}
-      action={t('door.save')}
+      title={t(`connectionRules.limit.${name}`)}
+      explanation={t('connectionRules.limitText')}
+      action={t('connectionRules.save')}
       onClose={onClose}
       onConfirm={(reason) => api.door.setLimits.mutate({ limits: { [name]: draft } as Change, reason })} // legacy name
-      invalidates={[['door']]}
+      invalidates={[['connection-rules']]}
     >
       {typeof value === 'number' && (
         <NumberInput
-          label={t('door.value')}
-          description={t('door.empty')}
+          label={t('connectionRules.value')}
+          description={t('connectionRules.empty')}
           value={typeof draft === 'number' ? draft / unit : ''}
           onChange={(given) => setDraft(given === '' ? null : Math.round(Number(given) * unit))}
           allowDecimal={unit === MB}
@@ -89,22 +90,22 @@ function LimitDialog({ limit: { name, value }, onClose }: DialogProps) {
       )}
       {name === 'sessionLog' && (
         <NativeSelect
-          label={t('door.value')}
+          label={t('connectionRules.value')}
           value={typeof draft === 'string' ? draft : 'none'}
           onChange={(event) => setDraft(event.currentTarget.value)}
-          data={SESSION_LOGS.map((kind) => ({ value: kind, label: t(`door.sessionLog.${kind}`) }))}
+          data={SESSION_LOGS.map((kind) => ({ value: kind, label: t(`connectionRules.sessionLog.${kind}`) }))}
         />
       )}
       {name === 'dns' &&
         CHECKS.map((check) => (
           <NativeSelect
             key={check}
-            label={t(`door.check.${check}`)}
+            label={t(`connectionRules.check.${check}`)}
             value={checks[check] ?? 'off'}
             onChange={(event) =>
               setDraft({ ...checks, [check]: event.currentTarget.value as (typeof DNS_ACTIONS)[number] })
             }
-            data={DNS_ACTIONS.map((then) => ({ value: then, label: t(`door.then.${then}`) }))}
+            data={DNS_ACTIONS.map((then) => ({ value: then, label: t(`connectionRules.then.${then}`) }))}
           />
         ))}
     </ReasonDialog>

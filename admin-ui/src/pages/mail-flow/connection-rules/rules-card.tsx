@@ -24,13 +24,13 @@ export function RulesCard({ state }: CardProps) {
   const can = useCan();
   const [editing, setEditing] = useState(false);
   const edit = can('door.setRules') ? (
-    <RowButton onClick={() => setEditing(true)}>{t('door.edit')}</RowButton>
+    <RowButton onClick={() => setEditing(true)}>{t('connectionRules.edit')}</RowButton>
   ) : undefined;
   return (
-    <Surface title={t('door.rules')} aside={edit} flush>
+    <Surface title={t('connectionRules.rules')} aside={edit} flush>
       {state.rules.length === 0 && (
-        <EmptyState icon={<IconDoor />} title={t('door.none.title')}>
-          {t('door.none.text')}
+        <EmptyState icon={<IconDoor />} title={t('connectionRules.none.title')}>
+          {t('connectionRules.none.text')}
         </EmptyState>
       )}
       {state.rules.map((rule, place) => (
@@ -74,18 +74,18 @@ function RulesDialog({ state, onClose }: DialogProps) {
     found !== undefined && found.problems.length === 0 && (found.missed.length === 0 || form.values.anyway);
   return (
     <ReasonDialog
-      title={t('door.editTitle')}
-      explanation={t('door.editText')}
-      action={t('door.save')}
+      title={t('connectionRules.editTitle')}
+      explanation={t('connectionRules.editText')}
+      action={t('connectionRules.save')}
       blocked={!isGood}
       onClose={onClose}
       onConfirm={
         (reason) => api.door.setRules.mutate({ source, version: state.version, anyway: true, reason }) // legacy name
       }
-      invalidates={[['door']]}
+      invalidates={[['connection-rules']]}
     >
       <Textarea
-        label={t('door.source')}
+        label={t('connectionRules.source')}
         placeholder={EXAMPLE}
         value={source}
         onChange={(event) => {
@@ -99,9 +99,11 @@ function RulesDialog({ state, onClose }: DialogProps) {
         spellCheck={false}
         styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
       />
-      <ActionButton action={check}>{t('door.checkNow')}</ActionButton>
+      <ActionButton action={check}>{t('connectionRules.checkNow')}</ActionButton>
       {found && <Found found={found} />}
-      {found && found.missed.length > 0 && <Checkbox label={t('door.anyway')} {...form.checkbox('anyway')} />}
+      {found && found.missed.length > 0 && (
+        <Checkbox label={t('connectionRules.anyway')} {...form.checkbox('anyway')} />
+      )}
     </ReasonDialog>
   );
 }
@@ -110,20 +112,20 @@ function Found({ found: { problems, missed } }: { found: RulesCheck }) {
   const { t } = useTranslation();
   if (problems.length > 0)
     return (
-      <Notice tone="bad" title={t('door.wrong')}>
+      <Notice tone="bad" title={t('connectionRules.wrong')}>
         {problems.map(({ line, message }) => (
           <div key={`${line} ${message}`}>
-            {line === null ? message : t('door.inLine', { line, message })}
+            {line === null ? message : t('connectionRules.inLine', { line, message })}
           </div>
         ))}
       </Notice>
     );
-  if (missed.length === 0) return <Notice tone="good">{t('door.good')}</Notice>;
+  if (missed.length === 0) return <Notice tone="good">{t('connectionRules.good')}</Notice>;
   return (
-    <Notice tone="warn" title={t('door.missed')}>
+    <Notice tone="warn" title={t('connectionRules.missed')}>
       {missed.map(({ peer, listener, rule, refusal, mails }) => (
         <div key={`${peer} ${listener} ${refusal}`}>
-          {t('door.missedLine', { count: mails, peer, listener, rule, refusal })}
+          {t('connectionRules.missedLine', { count: mails, peer, listener, rule, refusal })}
         </div>
       ))}
     </Notice>
@@ -135,12 +137,12 @@ const listed = (items: readonly (string | number)[]): string => items.join(', ')
 /** A connection rule in words: whom it is about, and what it says. */
 function describeMatch(rule: ConnectionRule, t: TFunction): string {
   const parts = [
-    rule.peers && t('door.whom.peers', { list: listed(rule.peers) }),
-    rule.listeners && t('door.whom.listeners', { list: listed(rule.listeners) }),
-    rule.localAddresses && t('door.whom.localAddresses', { list: listed(rule.localAddresses) }),
-    rule.localPorts && t('door.whom.localPorts', { list: listed(rule.localPorts) }),
+    rule.peers && t('connectionRules.whom.peers', { list: listed(rule.peers) }),
+    rule.listeners && t('connectionRules.whom.listeners', { list: listed(rule.listeners) }),
+    rule.localAddresses && t('connectionRules.whom.localAddresses', { list: listed(rule.localAddresses) }),
+    rule.localPorts && t('connectionRules.whom.localPorts', { list: listed(rule.localPorts) }),
   ].filter((part) => part !== undefined);
-  return parts.length === 0 ? t('door.whom.all') : parts.join(' · ');
+  return parts.length === 0 ? t('connectionRules.whom.all') : parts.join(' · ');
 }
 
 function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
@@ -154,17 +156,18 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
     ['without', rule.without],
   ] as const;
   const words = [
-    rule.connect && t(`door.says.${rule.connect}`),
-    rule.tls && t('door.says.tls'),
-    ...lists.map(([name, list]) => list && t(`door.says.${name}`, { list: listed(list) })),
-    received.most !== undefined && t('door.says.hops', { count: received.most }),
+    rule.connect && t(`connectionRules.says.${rule.connect}`),
+    rule.tls && t('connectionRules.says.tls'),
+    ...lists.map(([name, list]) => list && t(`connectionRules.says.${name}`, { list: listed(list) })),
+    received.most !== undefined && t('connectionRules.says.hops', { count: received.most }),
     ...Object.entries(dns).map(
-      ([check, then]) => `${t(`door.check.${check as keyof typeof dns}`)}: ${t(`door.then.${then}`)}`,
+      ([check, then]) =>
+        `${t(`connectionRules.check.${check as keyof typeof dns}`)}: ${t(`connectionRules.then.${then}`)}`,
     ),
     ...Object.entries(perMinute).map(([what, count]) =>
-      t(`door.perMinute.${what as keyof typeof perMinute}`, { count }),
+      t(`connectionRules.perMinute.${what as keyof typeof perMinute}`, { count }),
     ),
-    rule.xclient && t(`door.xclient.${rule.xclient}`),
+    rule.xclient && t(`connectionRules.xclient.${rule.xclient}`),
   ].filter((part) => typeof part === 'string');
-  return words.length === 0 ? [t('door.says.nothing')] : words;
+  return words.length === 0 ? [t('connectionRules.says.nothing')] : words;
 }

@@ -26,21 +26,26 @@ export function TestCard({ listeners }: { listeners: readonly string[] }) {
     }),
   );
   return (
-    <Surface title={t('door.try')}>
+    <Surface title={t('connectionRules.try')}>
       <StackForm onSubmit={form.onSubmit(() => trial.mutate())}>
         <SimpleGrid cols={{ base: 1, sm: 2 }}>
-          <TextInput label={t('door.field.peer')} placeholder="192.0.2.1" {...form.field('peer')} required />
-          <NativeSelect
-            label={t('door.field.listener')}
-            {...form.field('listener')}
-            data={[{ value: '', label: t('door.each') }, ...listeners]}
+          <TextInput
+            label={t('connectionRules.field.peer')}
+            placeholder="192.0.2.1"
+            {...form.field('peer')}
+            required
           />
-          <TextInput label={t('door.field.sender')} {...form.field('sender')} />
-          <TextInput label={t('door.field.recipient')} {...form.field('recipient')} />
+          <NativeSelect
+            label={t('connectionRules.field.listener')}
+            {...form.field('listener')}
+            data={[{ value: '', label: t('connectionRules.each') }, ...listeners]}
+          />
+          <TextInput label={t('connectionRules.field.sender')} {...form.field('sender')} />
+          <TextInput label={t('connectionRules.field.recipient')} {...form.field('recipient')} />
         </SimpleGrid>
         <Group>
           <SecondaryButton type="submit" loading={trial.isPending} disabled={peer.trim() === ''}>
-            {t('door.tryNow')}
+            {t('connectionRules.tryNow')}
           </SecondaryButton>
         </Group>
         <ErrorNotice error={trial.error} />
@@ -59,16 +64,16 @@ function TestResult({ answer: { listener, rule, steps, dns } }: { answer: RulesT
   return (
     <Stack gap={2} mb="sm">
       <RowTitle long>
-        {listener}: {rule ? t('door.decides', { rule: rule.name }) : t('door.noRule')}
+        {listener}: {rule ? t('connectionRules.decides', { rule: rule.name }) : t('connectionRules.noRule')}
       </RowTitle>
       {steps.map(({ step, refusal }) => (
         <LongText key={step}>
-          {t(`door.step.${step}`)}: {refusal ?? t('door.taken')}
+          {t(`connectionRules.step.${step}`)}: {refusal ?? t('connectionRules.taken')}
         </LongText>
       ))}
       {dns.map(({ check, then }) => (
         <LongText key={check}>
-          {t(`door.check.${check}`)}: {t(`door.then.${then}`)}
+          {t(`connectionRules.check.${check}`)}: {t(`connectionRules.then.${then}`)}
         </LongText>
       ))}
     </Stack>
