@@ -12,7 +12,11 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
+import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
+
+/** RFC 5321 §4.4: a comment may stand before the date. */
+export const FROM_OUTSIDE = '(from outside)';
 
 /** What the mail says of itself. */
 export interface AuthorClaim {
@@ -118,4 +122,40 @@ const isSame = (a: string, b: string): boolean => addressKey(a) === addressKey(b
 function isUnderOurs(address: string, people: OurPeople): boolean {
   const labels = address.slice(address.lastIndexOf('@') + 1).split('.');
   return labels.some((_, index) => people.isOurs(`x@${labels.slice(index).join('.')}`));
+}
+
+/**
+ * The mark by which the gateway knows a mail again that it let in from outside, when a mailbox or a list of ours sends it
+ * out: a comment in the gateway's own Received field. Whoever writes it himself only loses our signature.
+ */
+export function wasPassedOn(header: Header): boolean {
+  return fieldsNamed(header, 'received').some(({ value }) => value.includes(FROM_OUTSIDE));
+}
+
+/**
+ * Which of the organisations on this cluster a mail from inside is by: its rules decide, and only its people may sign. Pure.
+ *
+ * MAIL FROM tells it, also the bounce address of a program and the one that a redirecting mailbox has written. Without it the
+ * mail's own words do: whom of ours a stranger wrote to whose mail is passed on, or From.
+ * `organisationOf`: null for a domain that is not ours. The result is null when nobody of ours has to do with the mail.
+ */
+export function organisationOfMail(
+  { from, passedOn, addressedTo }: Pick<AuthorClaim, 'from' | 'passedOn' | 'addressedTo'>,
+  mailFrom: string | null,
+  organisationOf: (address: string) => string | null,
+): string | null {
+  const under = (address: string): string | null => {
+    const labels = address.slice(address.lastIndexOf('@') + 1).split('.');
+    for (const [index] of labels.entries()) {
+      const found = organisationOf(`x@${labels.slice(index).join('.')}`);
+      if (found !== null) return found;
+    }
+    return null;
+  };
+  const named = passedOn ? [mailFrom, ...addressedTo, from] : [mailFrom, from, ...addressedTo];
+  for (const address of named) {
+    const found = address === null ? null : under(address);
+    if (found !== null) return found;
+  }
+  return null;
 }

@@ -2,22 +2,46 @@
  * The attachments of a message as rules see them: everything that a mail client would show as a file, however it is wrapped.
  * A wrapper that cannot be inspected is marked as opaque. Ciphertext and archives are not looked into. Pure.
  */
+
 import { Buffer } from 'node:buffer';
 import { dispositionOf, fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
+import { decodeEncodedWords, decodeLikeOthers } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
-import { lineRunsOf } from '#domain/formats/mime/lines.ts';
+import { lineRunsOf, linesIn } from '#domain/formats/mime/lines.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseParameterised } from '#domain/formats/mime/parameters.ts';
 import { hasPartInEpilogue, unindentedParameters } from '#domain/formats/mime/stray-text.ts';
-import { gather } from '#domain/formats/mime/text.ts';
-import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { fieldText, gather } from '#domain/formats/mime/text.ts';
+import { decodedBody, isUuencode } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { isUuencode } from '#domain/formats/mime/uuencode.ts';
 import type { AttachmentFacts } from '#domain/policy/facts.ts';
 import { calendarLines, embedsFile, isCalendarPart } from './calendar-object.ts';
 import { signedCmsContent } from './cms-structure.ts';
-import { documentType, otherNames, typeExtension } from './file-names.ts';
-import { filesInText } from './files-in-text.ts';
+import { startsUnencrypted } from './openpgp-structure.ts';
 import { cmsKindOf } from './protection-kind.ts';
+
+const FILES_MAX = 1000;
+const NAME_CHARACTERS_MAX = 1000;
+
+const OPENPGP: AttachmentFacts = { name: '', type: 'application/pgp', isOpaque: true };
+const BINHEX: AttachmentFacts = { name: '', type: 'application/mac-binhex40', isOpaque: true };
+
+const DOCUMENT_TYPES = new Map([
+  ['.pdf', 'application/pdf'],
+  ['.zip', 'application/zip'],
+  ['.csv', 'text/csv'],
+  ['.doc', 'application/msword'],
+  ['.xls', 'application/vnd.ms-excel'],
+  ['.ppt', 'application/vnd.ms-powerpoint'],
+  ['.docx', 'application/vnd.openxmlformats-officedocument.wordprocessingml.document'],
+  ['.xlsx', 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet'],
+  ['.pptx', 'application/vnd.openxmlformats-officedocument.presentationml.presentation'],
+  ['.odt', 'application/vnd.oasis.opendocument.text'],
+  ['.ods', 'application/vnd.oasis.opendocument.spreadsheet'],
+  ['.odp', 'application/vnd.oasis.opendocument.presentation'],
+]);
+const DOCUMENT_EXTENSIONS = new Map([...DOCUMENT_TYPES].map(([extension, type]) => [type, extension]));
 
 /** Limits for the wrappers of one message that have to be decoded in memory. What exceeds them is opaque. */
 const UNWRAPPED_BYTES_MAX = 50_000_000;
@@ -220,3 +244,83 @@ function embeddedFiles(octets: Octets, entity: MimeEntity): AttachmentFacts[] {
   const hasFiles = isCalendarPart(entity) && (calendarLines(octets, entity)?.some(embedsFile) ?? true);
   return hasFiles ? [{ name: '', type, isOpaque: true }] : [];
 }
+
+/**
+ * Mail clients disagree about the name of a file when its header fields conflict or are malformed. Rules see every reading. Pure.
+ * Many applications send every file as `application/octet-stream`; clients then go by the extension.
+ */
+const documentType = (name: string): string | undefined => DOCUMENT_TYPES.get(extensionOf(name));
+
+/** With its dot; clients add it to a name that has none. Empty if the type does not tell. */
+function typeExtension({ contentType }: MimeEntity): string {
+  const subtype = /^(?:application|image|text)\/(?!html)([a-z]{3,4})$/.exec(contentType.value)?.[1];
+  return subtype ? `.${subtype}` : (DOCUMENT_EXTENSIONS.get(contentType.value) ?? '');
+}
+
+const extensionOf = (name: string): string =>
+  /\.[a-z][a-z\d]{0,4}$|\.7z$/i.exec(name)?.[0].toLowerCase() ?? '';
+
+/** The names that a client may give the file instead of `shown`, if they have another extension. */
+function otherNames(entity: MimeEntity, shown: string): string[] {
+  const given = ['content-disposition', 'content-type'].flatMap((field) => {
+    const { parameters } = parseParameterised(repaired(firstValue(entity.header, field) ?? ''));
+    return ['filename', 'name'].flatMap((key) => parameters.get(key) ?? []);
+  });
+  if (given.join('') === '')
+    given.push(
+      ...['content-description', 'content-location'].flatMap((key) => firstValue(entity.header, key) ?? []),
+    );
+  const names = given.map((text) => {
+    // Windows drops trailing dots and spaces.
+    const name = decodeEncodedWords(text, decodeLikeOthers).replace(/^'|['. ]{1,9}$/g, '');
+    return name === '' || extensionOf(name) !== '' ? name : `${name}${typeExtension(entity)}`;
+  });
+  return [...new Set(names)].filter((name) => !['', extensionOf(shown)].includes(extensionOf(name)));
+}
+
+/** Scripts omit the semicolon before the name, or number its RFC 2231 sections from 1. */
+function repaired(field: string): string {
+  const separated = field.replace(/^([^;="]*?)\b(?=(?:file)?name[*=])/i, '$1;');
+  if (/name\*0/i.test(separated)) return separated;
+  return separated.replace(/(?<=name\*)\d{1,3}/gi, (section) => `${Number(section) - 1}`);
+}
+
+/** Most text has none of these, and is not split into lines. */
+const mayOpenFile = (text: string): boolean => /begin[ -]|BEGIN PGP|\(This file/.test(text);
+
+/** Files that are encoded into a plain text, which mail clients show as attachments: uuencode, yEnc, BinHex, OpenPGP. Pure. */
+export function filesInText(text: Iterable<Uint8Array>): AttachmentFacts[] {
+  const files: AttachmentFacts[] = [];
+  let before = '';
+  for (const run of lineRunsOf(text)) {
+    if (!mayOpenFile(before) && !mayOpenFile(run)) continue;
+    for (const line of linesIn(run)) {
+      // Armour headers stand between the first line and the data.
+      if (line === '' || (isArmourStart(before) && /^(?:\w+:|\s*$)/.test(line))) continue;
+      const file = fileStartedBy(before, line);
+      if (file && files.push(file) === FILES_MAX) return [...files, { name: '', type: '', isOpaque: true }];
+      before = line;
+    }
+  }
+  return files;
+}
+
+const isArmourStart = (line: string): boolean => line.startsWith('-----BEGIN PGP MESSAGE-----');
+
+/** The line after the opening line tells a file from prose, such as "begin 2024 with a plan". */
+function fileStartedBy(opening: string, next: string): AttachmentFacts | null {
+  if (opening.startsWith('begin')) {
+    const [, base64, name] = /^begin(-base64)? +[0-7]{3,4} +(\S.*)/.exec(opening) ?? [];
+    const data = base64 ? /^[A-Za-z0-9+/]+={0,2}$/ : /^[!-`][ -`]*$/;
+    return name !== undefined && data.test(next) ? named(name) : null;
+  }
+  if (opening.startsWith('=ybegin ')) return named(/ name=(.*)/.exec(opening)?.[1] ?? '');
+  if (opening.startsWith('(This file must be converted')) return next.startsWith(':') ? BINHEX : null;
+  return isArmourStart(opening) && startsUnencrypted(next.trim()) ? OPENPGP : null;
+}
+
+/** These encodings carry no media type. */
+const named = (name: string): AttachmentFacts => ({
+  name: cleanLine(fieldText(Buffer.from(name.slice(-NAME_CHARACTERS_MAX), 'latin1'))),
+  type: '',
+});

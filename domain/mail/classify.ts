@@ -24,12 +24,10 @@ import type {
 } from '#domain/policy/facts.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 
-import type { Author } from './author.ts';
-import { isBounce } from './bounce.ts';
-import { wasPassedOn } from './passed-on.ts';
-import { type MailProperties, propertiesOf } from './properties.ts';
+import { type Author, wasPassedOn } from './author.ts';
+import { isBounce } from './author-claim.ts';
+import { type MailProperties, propertiesOf, sensitivityLabels } from './properties.ts';
 import { isWhollyClearSigned, protectionOf } from './protection-kind.ts';
-import { sensitivityLabels } from './sensitivity-labels.ts';
 import type { ClassifiedMail, ParsedMail } from './stages.ts';
 import { wholeEncryptionOf } from './whole-encryption.ts';
 
@@ -41,18 +39,14 @@ export interface ClientKeys {
   readonly whyNoOpenPgpKey: Reason;
 }
 
+interface EncryptionKeys extends ClientKeys {
+  readonly failedLookup?: FailedLookup | undefined;
+  readonly client?: ClientKeys | undefined;
+}
+
 /** An absent colleague's deputies, each with what can be encrypted to them. */
 export interface Absence {
-  readonly readers: readonly {
-    readonly address: string;
-    readonly withPrivate: boolean;
-    readonly certificate: Uint8Array | null;
-    readonly whyNoCertificate: Reason;
-    readonly failedLookup?: FailedLookup | undefined;
-    readonly openPgpKey: Uint8Array | null;
-    readonly whyNoOpenPgpKey: Reason;
-    readonly client?: ClientKeys | undefined;
-  }[];
+  readonly readers: readonly (EncryptionKeys & { readonly address: string; readonly withPrivate: boolean })[];
   readonly alone: boolean;
 }
 
@@ -61,7 +55,7 @@ export interface PeopleFacts {
   readonly sender: { readonly isOurs: boolean; readonly enrolled: boolean } | null;
   readonly author: Author;
   readonly senderPerson: PersonFacts;
-  readonly recipients: readonly {
+  readonly recipients: readonly (EncryptionKeys & {
     readonly address: string;
     readonly isOurs: boolean;
     readonly enrolled: boolean;
@@ -69,19 +63,13 @@ export interface PeopleFacts {
     readonly senderIsOther?: boolean;
     readonly person: PersonFacts;
     readonly comesBack?: boolean;
-    readonly certificate: Uint8Array | null;
-    readonly whyNoCertificate: Reason;
-    readonly failedLookup?: FailedLookup | undefined;
-    readonly openPgpKey: Uint8Array | null;
-    readonly whyNoOpenPgpKey: Reason;
     readonly keySearch: Reason;
     readonly form?: MailForm | undefined;
     readonly exactProfile?: string | undefined;
-    readonly client?: ClientKeys | undefined;
     readonly absent?: Absence | undefined;
     readonly pdf: PdfFacts;
     readonly webmail?: WebmailFacts | undefined;
-  }[];
+  })[];
 }
 
 /** `commands`: those in force, each with all that senders may write in braces. */

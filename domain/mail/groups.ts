@@ -2,8 +2,7 @@
  * Which copies can leave as one mail: the same outcome, the same version, and nobody learns of a blind copy.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
-import { withAddress } from '#domain/formats/address/with-address.ts';
+import { addressKey, withAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import { conversionWords } from './conversions.ts';

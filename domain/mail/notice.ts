@@ -3,6 +3,7 @@
  *
  * RFC 3834: a notice says that a program wrote it, goes out from the null sender, and never answers a program.
  */
+
 import { Buffer } from 'node:buffer';
 import { dateText } from '#domain/formats/mime/date-text.ts';
 import {
@@ -16,6 +17,7 @@ import {
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { referenceFields } from './dsn.ts';
 
 /** Removed from whatever strangers send, like all fields of this name. */
@@ -84,3 +86,21 @@ export function isFromList(header: Header): boolean {
 /** RFC 3834 §2 and RFC 2142: names that programs use. */
 const isProgramAddress = (address: string): boolean =>
   /^(?:mailer-daemon|no-?reply|do-?not-?reply|owner-[^@]*|[^@]*-(?:request|owner|bounces?))@/i.test(address);
+
+/**
+ * The domain that mails of the gateway to one of our people come from.
+ *
+ * The gateway's own name is the one that the first organisation, or the data centre, has given it. People of another
+ * organisation get these mails from their own mail domain.
+ * `organisation`: of the address; null or absent: it is a stranger's, or there is one organisation only.
+ */
+export function reportDomain(to: string, hostname: string, organisation: string | null | undefined): string {
+  const isFirst = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION;
+  return isFirst ? hostname : domainOf(to);
+}
+
+const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+
+/** By the mail domains of all organisations; empty or absent where there is one only. */
+export const ownerOf = (address: string, owners: Readonly<Record<string, string>> = {}): string | null =>
+  owners[domainOf(address)] ?? null;

@@ -1,5 +1,8 @@
 /** The tags in front of a subject that report a message's encryption and signature. */
+
+import { commandWord } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { isDeputyMark } from './deputy-mark.ts';
 import { statusTexts } from './status-texts.ts';
 
 const ENCRYPTION_PHRASES = ['encrypted', 'notOpened', 'partNotOpened'] as const;
@@ -42,4 +45,18 @@ function tagsIn(language: Language): string[] {
       [null, ...SIGNATURE_PHRASES].map((signature) => subjectTag(language, encryption, signature)),
     )
     .filter((tag) => tag !== '');
+}
+
+const folded = (tag: string): string => `[${commandWord(tag.slice(1, -1)).replaceAll('’', "'")}]`;
+const isOwn = (tag: string): boolean => STATUS_TAGS.has(tag) || isDeputyMark(tag);
+
+const STATUS_TAGS: ReadonlySet<string> = new Set(Object.values(SUBJECT_TAGS).flat().map(folded));
+
+/**
+ * Removes the tags that the gateway writes for its own users from a subject, so that replies do not carry them outside. Pure.
+ * In any language and position. Returns the subject unchanged if it has none.
+ */
+export function withoutOwnTags(subject: string): string {
+  const rest = subject.replace(/\[[^[\]]{1,300}\]/g, (tag) => (isOwn(folded(tag)) ? '' : tag));
+  return rest === subject ? subject : rest.replace(/ {2,}/g, ' ').trim();
 }

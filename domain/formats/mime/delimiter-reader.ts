@@ -3,11 +3,50 @@
  *
  * Reads the octets once, forward. RFC 2046 §5.1.1.
  */
+
 import { Buffer } from 'node:buffer';
-import { ByteWindow } from './byte-window.ts';
 import { beginsField, HEADER_BYTES_MAX, isMailboxLine } from './header.ts';
 import type { Octets } from './octets.ts';
-import { latin1Text } from './text.ts';
+import { bufferOver, latin1Text } from './text.ts';
+
+/** A window that slides over octets once: what has been read is dropped, what is needed next is appended. */
+class ByteWindow {
+  /** The bytes now visible. */
+  bytes: Buffer = Buffer.alloc(0);
+  /** Offset in the octets of `bytes[0]`. */
+  start = 0;
+  readonly #pieces: Iterator<Uint8Array>;
+
+  constructor(octets: Octets) {
+    this.#pieces = octets.chunks()[Symbol.iterator]();
+  }
+
+  /** Offset behind the last visible byte. */
+  get end(): number {
+    return this.start + this.bytes.length;
+  }
+
+  /** Forgets what stands before `keepFrom` and shows more; false when there is no more. */
+  more(keepFrom: number): boolean {
+    // Copied before the next piece is asked for: a piece is only lent until then.
+    const kept = Buffer.from(this.bytes.subarray(Math.max(0, keepFrom - this.start)));
+    this.start = this.end - kept.length;
+    const next = this.#pieces.next();
+    if (next.done === true) this.bytes = kept;
+    else this.bytes = kept.length === 0 ? bufferOver(next.value) : Buffer.concat([kept, next.value]);
+    return next.done !== true;
+  }
+
+  /** A copy of [from, to), which must be visible. */
+  copy(from: number, to: number): Uint8Array {
+    return Uint8Array.from(this.bytes.subarray(from - this.start, to - this.start));
+  }
+
+  /** Lets the source go before its end. */
+  close(): void {
+    this.#pieces.return?.();
+  }
+}
 
 /** RFC 2046 §5.1.1 says 70; some programs exceed it. */
 export const BOUNDARY_OCTETS_MAX = 200;

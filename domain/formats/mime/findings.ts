@@ -1,7 +1,10 @@
 /**
  * What in a run of octets would not pass every relay unchanged (RFC 5321 §2.3.7 and §4.5.3.1.6, RFC 8551 §3.1.3).
  */
+import { Buffer } from 'node:buffer';
 import type { Octets } from './octets.ts';
+
+const WITH_LINE_END_MAX = 1000;
 
 export interface Findings {
   readonly sizeBytes: number;
@@ -115,4 +118,22 @@ export function* lineEndsToCrlf(pieces: Iterable<Uint8Array>): Generator<Uint8Ar
     if (n > 0) yield out.subarray(0, n);
   }
   if (afterCr) yield Uint8Array.of(LF);
+}
+
+/** Whether a line has more octets than relays pass on (RFC 5322 §2.1.1). Looks at one octet in hundreds of nearly all mail. */
+export function hasLongLine(pieces: Iterable<Uint8Array>): boolean {
+  /** Octets of the last line that are in the pieces before. */
+  let begun = 0;
+  for (const piece of pieces) {
+    const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+    let start = -begun;
+    while (octets.length - start >= WITH_LINE_END_MAX) {
+      const end = octets.lastIndexOf(LF, start + WITH_LINE_END_MAX - 1);
+      if (end < Math.max(start, 0)) return true;
+      start = end + 1;
+    }
+    const last = octets.lastIndexOf(LF);
+    begun = octets.length - (last < 0 ? start : last + 1);
+  }
+  return begun > WITH_LINE_END_MAX - 2;
 }

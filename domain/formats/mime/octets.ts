@@ -5,6 +5,8 @@
  * needs the whole of it in memory. Ranges are half open, in octets. Reading is synchronous: the mail line runs in
  * its own worker threads, and the bytes come from the page cache.
  */
+import { gather, sizeOf } from './text.ts';
+
 export interface Octets {
   readonly sizeBytes: number;
   /** The bytes [start, end) as one array; for small ranges (headers, signatures). May alias; never modify. */
@@ -58,4 +60,23 @@ export function joinOctets(parts: readonly Octets[]): Octets {
       return whole;
     },
   };
+}
+
+/**
+ * Octets that are made anew each time they are read: large files stay in the form that takes the least memory.
+ * `pieces` must give the same octets each time.
+ */
+export function replayed(pieces: () => Iterable<Uint8Array>): Octets {
+  const sizeBytes = sizeOf(pieces());
+  function* chunks(start = 0, end = sizeBytes): Iterable<Uint8Array> {
+    let at = 0;
+    for (const piece of pieces()) {
+      if (at >= end) return;
+      const from = Math.max(start - at, 0);
+      const to = Math.min(end - at, piece.length);
+      if (from < to) yield piece.subarray(from, to);
+      at += piece.length;
+    }
+  }
+  return { sizeBytes, chunks, slice: (start, end) => gather(chunks(start, end)) };
 }

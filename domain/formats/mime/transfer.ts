@@ -2,11 +2,14 @@
  * The body of an entity as its content: the transfer encoding undone (RFC 2045 §6).
  */
 
+import { Buffer } from 'node:buffer';
 import { decodeBase64 } from './base64.ts';
+import { lineRunsOf, linesIn, linesOf } from './lines.ts';
 import type { Octets } from './octets.ts';
 import { decodeQuotedPrintable } from './quoted-printable.ts';
 import type { MimeEntity } from './tree.ts';
-import { decodeUuencode, isOneUuencodedFile, isUuencode } from './uuencode.ts';
+
+const DATA = /^[ -`]{1,86}$/;
 
 /** A stream; may be asked for again. An unknown encoding gives the octets as they stand (RFC 2045 §6.4). */
 export function decodedBody(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
@@ -30,4 +33,39 @@ function decoded(body: Iterable<Uint8Array>, octets: Octets, entity: MimeEntity)
     return decodeUuencode(body);
   if (entity.encoding === 'base64') return decodeBase64(body);
   return entity.encoding === 'quoted-printable' ? decodeQuotedPrintable(body) : body;
+}
+
+/** Uuencode as a content transfer encoding. No RFC defines it, but old mailers write it and mail clients decode it. */
+export const isUuencode = (encoding: string): boolean => /^(?:x-)?uue(?:ncode)?$/.test(encoding);
+
+/** True if the body is one encoded file and nothing else, so that decoding drops no text. */
+function isOneUuencodedFile(body: Iterable<Uint8Array>): boolean {
+  let place: 'before' | 'data' | 'after' = 'before';
+  for (const line of linesOf(body)) {
+    if (line.trim() === '') continue;
+    if (place === 'before' && /^begin +[0-7]{3,4} /.test(line)) place = 'data';
+    else if (place === 'data' && line.trimEnd() === 'end') place = 'after';
+    else if (place !== 'data' || !DATA.test(line)) return false;
+  }
+  return place === 'after';
+}
+
+function* decodeUuencode(body: Iterable<Uint8Array>): Generator<Uint8Array> {
+  for (const run of lineRunsOf(body)) {
+    const bytes = Buffer.concat(
+      linesIn(run)
+        .filter((line) => DATA.test(line))
+        .map(decodeLine),
+    );
+    if (bytes.length > 0) yield bytes;
+  }
+}
+
+function decodeLine(line: string): Uint8Array {
+  // A relay may have removed trailing spaces, which stand for zero.
+  const sextet = (at: number): number => (at < line.length ? (line.charCodeAt(at) - 0x20) & 0x3f : 0);
+  return new Uint8Array(sextet(0)).map((_, i) => {
+    const at = 1 + i + Math.floor(i / 3);
+    return ((sextet(at) << 6) | sextet(at + 1)) >> (4 - 2 * (i % 3));
+  });
 }

@@ -5,7 +5,7 @@
  * program writes a field of that name, or when the field stood before already. Readers must then be given the empty
  * line, or some of them will show no text at all.
  */
-import { isKnownName, standsOnce } from './field-names.ts';
+import { isKnownName, standsOnce } from './field-classes.ts';
 import type { Header, HeaderField } from './header.ts';
 import { latin1Text } from './text.ts';
 

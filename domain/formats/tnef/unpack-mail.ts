@@ -15,8 +15,7 @@ import {
   HeaderFieldRefused,
   structuredField,
 } from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, windowOf } from '#domain/formats/mime/octets.ts';
-import { replayed } from '#domain/formats/mime/replayed.ts';
+import { joinOctets, type Octets, replayed, windowOf } from '#domain/formats/mime/octets.ts';
 import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';

@@ -4,8 +4,16 @@
  * It can run again at any time: what is there is brought up to date. Until it is told to switch on, only mail with the test word
  * in its subject takes the new way. `-WhatIf` shows what it would do.
  */
-import { tnefAsBefore, tnefOff, trustSeals } from './exchange-beside.ts';
-import { block, removeIt, rightTenant, setIt, switchIt } from './exchange-blocks.ts';
+import {
+  block,
+  removeIt,
+  rightTenant,
+  setIt,
+  switchIt,
+  tnefAsBefore,
+  tnefOff,
+  trustSeals,
+} from './exchange-blocks.ts';
 import {
   connectorsOf,
   type ExchangeObject,

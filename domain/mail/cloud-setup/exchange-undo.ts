@@ -3,8 +3,7 @@
  *
  * In two steps, since mail can still be under way: first no more mail comes to the gateway, then, with `-Finish`, the way back goes.
  */
-import { tnefAsBefore, trustSeals } from './exchange-beside.ts';
-import { block, removeIt, rightTenant } from './exchange-blocks.ts';
+import { block, removeIt, rightTenant, tnefAsBefore, trustSeals } from './exchange-blocks.ts';
 import { connectorsOf, type ExchangeObject, type ExchangeSetup, rulesOf } from './exchange-setup.ts';
 
 const HEAD = [

@@ -4,7 +4,7 @@
  * It has no command line for them, and no certificate names the customer, so that a secret word in a header does.
  * See: support.google.com/a/answer/2614757 (hosts), 1346934 (content compliance), 60730 (inbound gateway), 2956491 (SMTP relay).
  */
-import { MARKS } from '#domain/mail/cloud/mark-names.ts';
+import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type ExchangeSetup, testWord } from './exchange-setup.ts';
 
 export interface GoogleSetup extends Pick<ExchangeSetup, 'name' | 'gatewayHost' | 'mx'> {

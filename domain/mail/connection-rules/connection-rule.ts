@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
 import { valueProblem } from '#domain/kernel/text/yaml-errors.ts';
-import { dnsChecksSchema } from './dns-checks.ts';
+import { dnsChecksSchema } from './receive-limits.ts';
 
 const RULES_MAX = 500;
 const ENTRIES_MAX = 1000;

@@ -1,7 +1,7 @@
 /**
  * What a client is told when the door refuses something (RFC 5321 §4.2, RFC 3463). Texts go to strangers: they name no rule.
  */
-import type { DnsCheck } from './dns-checks.ts';
+import type { DnsCheck } from './receive-limits.ts';
 
 export interface Refusal {
   readonly code: number;

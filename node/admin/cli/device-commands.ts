@@ -1,8 +1,8 @@
 /** `sealgate devices …`: printers, applications and relays that bring mail from inside, and what proves them. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
-import type { DeviceSettings } from '#domain/mail/devices/device-settings.ts';
+import type { DeviceCertificate, DeviceSettings } from '#domain/mail/devices/device.ts';
 import type { DevicesState, NewIdentity } from '#node/admin/features/mail/devices/devices-service.ts';
 import {
   type Command,

@@ -11,11 +11,16 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { PrivateKey } from 'openpgp';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issueRoot } from '#node/formats/crypto/x509/issue-authority.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { keyObjectOf, signatureValue } from '#node/pki/keys/process/openpgp-key-object.ts';
 import { makeOpenPgpKey, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-keys.ts';
-import { signWith } from '#node/pki/keys/process/private-operations.ts';
+import { openPackets } from '#node/pki/keys/process/openpgp-packet.ts';
+import { sessionKeyOf } from '#node/pki/keys/process/openpgp-session.ts';
+import { decapsulateWith, sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { writeDurably } from '#node/storage/queue/durable-file.ts';
@@ -115,4 +120,32 @@ async function put(file: string, content: Uint8Array): Promise<void> {
     writeFileSync(fd, content);
   });
   renameSync(draft, file);
+}
+
+export type PartnerPort = Pick<
+  KeysPort,
+  'sign' | 'unwrapRsa' | 'deriveSharedSecret' | 'decapsulate' | 'openPgpSessionKey' | 'openPgpSign'
+>;
+
+/**
+ * The demonstration partner's private keys behind the operations of the `keys` process, in this process: the mailbox
+ * plays a mail program, and its code for opening and signing is the gateway's own.
+ * There is one key of each kind, so `keyId` tells nothing.
+ */
+export function partnerPort({ smime, openPgp }: DemoPartner): PartnerPort {
+  const opened = { form: 'pkcs8', key: smime.key } as const;
+  return {
+    sign: async ({ scheme, tbs }) => signWith(opened, scheme, tbs),
+    unwrapRsa: async ({ transport, ciphertext, lengthBytes }) =>
+      unwrapRsa(smime.key, transport, ciphertext, lengthBytes),
+    deriveSharedSecret: async ({ peerPublicKey }) => sharedSecretWith(opened, peerPublicKey),
+    decapsulate: async ({ ciphertext }) => decapsulateWith(opened, ciphertext),
+    openPgpSessionKey: async ({ pkesk }) => sessionKeyOf(openPgp.key, pkesk),
+    async openPgpSign(request) {
+      const packet = openPackets(openPgp.key).find((p) => p.getFingerprint() === request.fingerprint);
+      const signer = packet && keyObjectOf(packet);
+      if (!signer) throw new Error('the partner has no such key');
+      return signatureValue(packet.algorithm, signer, request);
+    },
+  };
 }

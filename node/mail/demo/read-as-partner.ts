@@ -22,14 +22,13 @@ import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { entityOf, type OpeningMail } from '#node/mail/protect/pipeline/content/content.ts';
 import type { Ask, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { senderOf } from '#node/mail/protect/pipeline/decrypt/signer-address.ts';
+import { senderOf } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
 import { newBudget, openLayers } from '#node/mail/protect/pipeline/decrypt/unwrap-layers.ts';
 import type { OpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from './demo-material.ts';
-import type { DemoPartner } from './demo-partner.ts';
-import { partnerPort } from './partner-port.ts';
+import { type DemoPartner, partnerPort } from './demo-partner.ts';
 
 const TEXT_CHARS_MAX = 100_000; // More is not read on a page.
 

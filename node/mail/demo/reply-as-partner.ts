@@ -25,8 +25,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { allowsMailUsage, bindsAddress } from '#node/formats/crypto/x509/mail-usage.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_NAME, DEMO_PARTNER_PGP } from './demo-material.ts';
-import type { DemoPartner } from './demo-partner.ts';
-import { partnerPort } from './partner-port.ts';
+import { type DemoPartner, partnerPort } from './demo-partner.ts';
 import { type MailToRead, readAsPartner } from './read-as-partner.ts';
 
 const TEXT =

@@ -8,13 +8,18 @@
  * is not what they signed, and filters count a broken signature against a mail.
  */
 
+import { isAscii } from 'node:buffer';
 import { addressListIn } from '#domain/formats/address/address-list.ts';
+import { hasLongLine } from '#domain/formats/mime/findings.ts';
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
-import { FROM_OUTSIDE } from '#domain/mail/passed-on.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
+import { sevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
+import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
-import { asSent, type LeavingMail } from './as-sent.ts';
 import { forgedResults } from './foreign-results.ts';
 import { type MailParts, partsOf, withFields } from './mail-parts.ts';
 import { arcFields } from './seal-mail.ts';
@@ -190,4 +195,45 @@ function anonymous({ value }: HeaderField, hostname: string): Buffer {
   const at = value.indexOf(`by ${hostname} with `);
   const own = at === -1 ? null : /^by \S+ with \w+ id [\w.-]+/.exec(value.slice(at));
   return Buffer.from(`Received: ${own?.[0] ?? 'by internal.invalid'};\r\n\t${date.replace(/\s+/g, ' ')}\r\n`);
+}
+
+interface LeavingMail {
+  readonly header: QueueHeader;
+  readonly parts: MailParts;
+}
+
+/**
+ * A mail in the form in which every next hop takes it, so that its signature still fits behind one that takes neither 8-bit content
+ * nor UTF-8 in the header (RFC 6376 §5.3): `send` would have to encode it there. Lines of more than 998 octets are encoded, too:
+ * Postfix breaks them on the way.
+ *
+ * What somebody else's signature covers stays as it is: without such a next hop it is not sent (node/mail/smtp-client/transmission.ts).
+ */
+function asSent({ header, parts }: LeavingMail, whole: Octets, scratchFolder: string): LeavingMail {
+  const encoded = withEncodedParts({ header, parts }, whole, scratchFolder);
+  return encoded ?? { header, parts: withFields(parts, tidied) };
+}
+
+const tidied = (field: HeaderField): Uint8Array =>
+  isAscii(field.raw) && !hasLongLine([field.raw]) ? field.raw : tidyField(field);
+
+function withEncodedParts(
+  { header, parts }: LeavingMail,
+  whole: Octets,
+  scratchFolder: string,
+): LeavingMail | null {
+  const isBinary = header.envelope.body === 'BINARYMIME';
+  if (!isBinary && isSevenBit(parts.rest) && !hasLongLine(parts.rest.chunks())) return null;
+  const form = sevenBitForm(whole);
+  if (!form) return null;
+  const { highOctets, hasNul, hasBareLineEnd, hasLongLine: isLong } = form.findings;
+  if (isBinary ? hasNul || hasBareLineEnd || isLong : highOctets > 0) return null;
+  const { parts: encoded } = partsOf(form.pieces(), scratchFolder);
+  const body = highOctets > 0 ? '8BITMIME' : '7BIT';
+  return encoded && { header: { ...header, envelope: { ...header.envelope, body } }, parts: encoded };
+}
+
+function isSevenBit(octets: Octets): boolean {
+  for (const piece of octets.chunks()) if (!isAscii(piece)) return false;
+  return true;
 }

@@ -4,9 +4,11 @@
  * The mail leaves on the way that it always takes, never to the client that asks. Who is inside may ask for any domain, others for
  * one whose mail the mailer table brings to their own address.
  */
+
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
+import { LRUCache } from 'lru-cache';
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -22,7 +24,7 @@ export type StartQueue = (command: Buffer, session: Omit<SessionFacts, 'received
 
 /** `folder`: where the sending process looks for questions. */
 export function queueStarter(folder: string, { send }: Pick<Settings, 'send'>, log: Log): StartQueue {
-  const answers = new Map<string, { readonly atMs: number; readonly reply: Promise<Reply> }>();
+  const answers = new LRUCache<string, Promise<Reply>>({ max: ANSWERS_MAX, ttl: SAME_MS });
 
   async function mayAsk(domain: string, peerAddress: string): Promise<boolean> {
     const { rowFinder } = await import('#node/mail/routing/mailer-table.ts');
@@ -56,12 +58,10 @@ export function queueStarter(folder: string, { send }: Pick<Settings, 'send'>, l
     if (!DOMAIN.test(domain)) return REPLIES.syntax;
     if (zone !== 'inside' && (isTree || !(await mayAsk(domain, peerAddress)))) return REPLIES.queueNotAllowed;
     const wanted = isTree ? `.${domain}` : domain;
-    const nowMs = performance.now();
     const last = answers.get(wanted);
-    if (last && nowMs - last.atMs < SAME_MS) return last.reply;
-    if (answers.size >= ANSWERS_MAX) answers.clear();
+    if (last) return last;
     const reply = ask(wanted);
-    answers.set(wanted, { atMs: nowMs, reply });
+    answers.set(wanted, reply);
     return reply;
   };
 }

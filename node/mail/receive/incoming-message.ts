@@ -12,10 +12,9 @@ import type { Envelope, SessionFacts, SpoolHeader } from '#domain/formats/smtp/e
 import type { IncomingMail } from '#node/storage/spool/incoming-mail.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
-import type { CloudConnection } from './cloud/cloud-connection.ts';
-import { proveCloudMail } from './cloud/cloud-proof.ts';
+import { type CloudConnection, proveCloudMail } from './cloud/cloud-proof.ts';
 import type { ReceiveContext } from './context.ts';
-import type { MessageSink } from './message-sink.ts';
+import type { MessageSink } from './message-readers.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { HeaderEnd, makeFields, readHeader } from './trace-fields.ts';
 

@@ -4,10 +4,10 @@
  * RFC 5321 §4.1.1.2–3 and §4.1.2, SIZE (1870), BODY (6152, 3030), SMTPUTF8 (6531), DSN (3461), REQUIRETLS (8689), TRANSID (1845).
  * The address of a recipient goes through the one strict parser, since policy and keys are chosen by it; that of a sender may be odder.
  */
+
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import type { Envelope, EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { Envelope, EnvelopeRecipient, Zone } from '#domain/formats/smtp/envelope.ts';
 import { parseSenderPath, withoutRoute } from '#domain/mail/sender-path.ts';
-import type { Offer } from './extensions.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
 export type Sender = Omit<Envelope, 'recipients'> & {
@@ -155,3 +155,35 @@ const AUTH_PARAMETER = /^(MAIL FROM: *<(?:"(?:[^"\\]|\\.)*"|[^">])*>(?: \S+)*?) 
 /** RFC 4954 §5: the parameter is ignored. As in Postfix, also where AUTH is not offered: relays send it regardless. */
 export const withoutAuthParameter = (command: Buffer): Buffer =>
   Buffer.from(command.toString('latin1').replace(AUTH_PARAMETER, '$1'), 'latin1');
+
+export interface Offer {
+  readonly sizeBytesMax: number;
+  readonly recipientsMax: number;
+  /** STARTTLS is possible, and the connection is not encrypted yet. */
+  readonly startTls: boolean;
+  /** RFC 8689 §4.1: only inside TLS. */
+  readonly requireTls: boolean;
+}
+
+/** What a session is offered in the reply to EHLO (RFC 5321 §4.1.1.1), and whether it may use it. */
+export function offeredExtensions({ sizeBytesMax, recipientsMax, startTls, requireTls }: Offer): string[] {
+  const extensions = ['PIPELINING', `SIZE ${sizeBytesMax}`, '8BITMIME', 'SMTPUTF8', 'CHUNKING', 'BINARYMIME'];
+  extensions.push('ENHANCEDSTATUSCODES', 'DSN', 'CHECKPOINT', 'ETRN', `LIMITS RCPTMAX=${recipientsMax}`); // RFC 9422
+  if (startTls) extensions.push('STARTTLS');
+  if (requireTls) extensions.push('REQUIRETLS');
+  return extensions;
+}
+
+interface Doorway {
+  readonly zone: Zone;
+  readonly requireTls?: boolean | undefined;
+}
+
+/**
+ * Who takes a mail with REQUIRETLS returns it when the next server does not offer it, too. Most mail servers behind a gateway
+ * do not, and a stranger's server then delivers without, or tells its own people. So outside it is offered where the listener
+ * says so, and to this gateway itself, which brings what one organisation writes to another.
+ */
+export function mayRequireTls({ zone, requireTls }: Doorway, isOwnMachine: boolean): boolean {
+  return requireTls ?? (zone === 'inside' || isOwnMachine);
+}

@@ -1,11 +1,11 @@
 /**
  * The two ways in which the octets of a message arrive: DATA, ended by CRLF.CRLF, and BDAT, counted (RFC 3030).
  */
+
 import type { BodyReader } from './body-reader.ts';
 import { MORE_WANTED, type OctetTaker } from './command-stream.ts';
 import type { LineEndRepair } from './line-end-repair.ts';
-import type { MessageSink } from './message-sink.ts';
-import { REPLIES } from './replies.ts';
+import { REPLIES, type Reply } from './replies.ts';
 
 /** The line handling of one message. Without `repair`, a bare CR or LF rejects the message. */
 export interface Lines {
@@ -69,4 +69,16 @@ function pushAll(
 function push(sink: MessageSink, piece: Uint8Array | null): Promise<void> | undefined {
   if (piece === null) return sink.refuse(REPLIES.bareLineEnds);
   return piece.length === 0 ? undefined : sink.push(piece);
+}
+
+/** Where the octets of a message go. */
+export interface MessageSink {
+  /** `piece` must not change afterwards. A promise asks to wait with the next one; it never rejects. */
+  push(piece: Uint8Array): Promise<void> | undefined;
+  /** The first refusal stands, and is told at the end. */
+  refuse(reply: Reply): undefined;
+  /** The message has ended. Never rejects. */
+  finish(): Promise<Reply>;
+  /** It never will. */
+  abort(): void;
 }

@@ -8,8 +8,7 @@ import type { OctetTaker } from './command-stream.ts';
 import type { ReceiveContext } from './context.ts';
 import { MailIntake } from './incoming-message.ts';
 import { LineEndRepair } from './line-end-repair.ts';
-import { chunkTaker, dataTaker, endChunks, type Lines } from './message-readers.ts';
-import type { MessageSink } from './message-sink.ts';
+import { chunkTaker, dataTaker, endChunks, type Lines, type MessageSink } from './message-readers.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { Transaction } from './transaction.ts';
 

@@ -6,7 +6,7 @@
 
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import type { CompiledRule, Visit } from '#domain/mail/connection-rules/compiled-rules.ts';
-import { checksOf, type DnsCheck } from '#domain/mail/connection-rules/dns-checks.ts';
+import { checksOf, type DnsCheck } from '#domain/mail/connection-rules/receive-limits.ts';
 import { DOOR_REFUSALS, dnsRefusal, type Refusal } from '#domain/mail/connection-rules/rejections.ts';
 import { type RouteOf, routesBy } from '#node/mail/routing/mailer-table.ts';
 import { peersIn } from '#node/platform/auth/peer-list.ts';

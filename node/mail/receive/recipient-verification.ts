@@ -10,6 +10,7 @@
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
 import type { QuestionSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { CloudPeer } from './cloud/cloud-servers.ts';
 
@@ -28,11 +29,6 @@ const TAKEN_FOR_MS = 3_600_000;
 const REFUSED_FOR_MS = 60_000; // A mailbox that was just made gets mail after a minute.
 const REMEMBERED_MAX = 50_000;
 
-interface Remembered {
-  readonly answer: MailServerAnswer;
-  readonly untilMs: number;
-}
-
 /** One server: questions go to it one after the other. */
 interface Server {
   session: QuestionSession | null;
@@ -46,14 +42,14 @@ export function mailServerQuestion(
   cloudPeers: () => readonly CloudPeer[],
   log: Log,
 ): MailServerQuestion {
-  const remembered = new Map<string, Remembered>();
+  const remembered = boundedCache<MailServerAnswer>(REMEMBERED_MAX);
   const servers = new Map<string, Server>();
   let route: RouteOf | null = null;
 
   async function ask(address: string): Promise<MailServerAnswer> {
     const key = address.toLowerCase();
     const known = remembered.get(key);
-    if (known && performance.now() < known.untilMs) return known.answer;
+    if (known) return known;
     const { routesBy } = await import('#node/mail/routing/mailer-table.ts');
     route ??= routesBy(send.routes);
     const spec = cloudRoute(cloudPeers(), key) ?? route(address, false);
@@ -67,7 +63,8 @@ export function mailServerQuestion(
     );
     server.last = asking;
     const answer = await asking;
-    if (answer !== 'unsure') remember(key, answer);
+    if (answer !== 'unsure')
+      remembered.set(key, answer, { ttl: answer === 'taken' ? TAKEN_FOR_MS : REFUSED_FOR_MS });
     return answer;
   }
 
@@ -103,13 +100,6 @@ export function mailServerQuestion(
         server.session = null;
       }, IDLE_MS).unref();
     }
-  }
-
-  function remember(key: string, answer: 'taken' | 'refused'): void {
-    if (remembered.size >= REMEMBERED_MAX) remembered.delete(remembered.keys().next().value as string);
-    remembered.delete(key);
-    const forMs = answer === 'taken' ? TAKEN_FOR_MS : REFUSED_FOR_MS;
-    remembered.set(key, { answer, untilMs: performance.now() + forMs });
   }
 
   return {

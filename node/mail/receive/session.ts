@@ -31,9 +31,8 @@ import { clientCertificateOf } from './devices/client-certificate.ts';
 import type { WhyRefused } from './devices/device-activity.ts';
 import { counting, type ToldDevice } from './devices/device-registry.ts';
 import { type Exchange, exchangeOf, MECHANISMS, type Mechanism } from './devices/sasl.ts';
-import { mayRequireTls, offeredExtensions } from './extensions.ts';
 import type { HeaderJudge, MailIntake } from './incoming-message.ts';
-import { parseMail, withoutAuthParameter } from './mail-command.ts';
+import { mayRequireTls, offeredExtensions, parseMail, withoutAuthParameter } from './mail-command.ts';
 import { MessageTransfer } from './message-transfer.ts';
 import { connectionRefusal, type Judged, mailRefusal, recipientRefusal } from './policy-checks.ts';
 import { REPLIES, type Reply } from './replies.ts';
@@ -523,12 +522,8 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   #turnedAway(device: Pick<ToldDevice, 'name'> | null, why: WhyRefused, detail = ''): void {
-    this.#context.inside.marks.refused({
-      peer: this.remoteAddress,
-      device: device?.name ?? null,
-      why,
-      detail,
-    });
+    const { marks } = this.#context.inside;
+    marks.refused({ peer: this.remoteAddress, device: device?.name ?? null, why, detail });
   }
 
   #whyNoMail(command: Buffer, device: ToldDevice | null): Reply | null {
@@ -616,14 +611,8 @@ export class ReceiveSession extends SMTPConnection {
 
   #refuse(refused: Refusal, command: Buffer, rule: CompiledRule | null): void {
     const more = rule ? { rule: rule.rule.name } : {};
-    traceRefusal(
-      this.#context,
-      this.#sessionFacts(),
-      refused,
-      command,
-      this.#transaction?.sender ?? null,
-      more,
-    );
+    const sender = this.#transaction?.sender ?? null;
+    traceRefusal(this.#context, this.#sessionFacts(), refused, command, sender, more);
     this.#reply(refused);
   }
 

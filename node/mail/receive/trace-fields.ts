@@ -8,12 +8,14 @@
  * Nothing of the mail itself is changed. A mail without a header gets an empty line, so that what it begins with stays
  * its body; the first line of a mailbox file becomes a field, as Postfix has it.
  */
+
 import { isIPv6 } from 'node:net';
-import { isKnownName } from '#domain/formats/mime/field-names.ts';
+import { dateText } from '#domain/formats/mime/date-text.ts';
+import { isKnownName } from '#domain/formats/mime/field-classes.ts';
 import { isMailboxLine } from '#domain/formats/mime/header.ts';
 import { bufferOver } from '#domain/formats/mime/text.ts';
 import type { Envelope, SessionFacts } from '#domain/formats/smtp/envelope.ts';
-import { FROM_OUTSIDE } from '#domain/mail/passed-on.ts';
+import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 
 export interface HeaderFacts {
   /** Fields up to the first line that is none. */
@@ -96,7 +98,7 @@ export function makeFields(
   envelope: Pick<Envelope, 'smtpUtf8' | 'sender'>,
   session: SessionFacts,
 ): MadeFields {
-  const date = rfc5322Date(session.receivedAtMs);
+  const date = dateText(session.receivedAtMs);
   const isStrangers = session.zone === 'outside' || session.cloud?.by === 'stranger';
   const completes = !isStrangers;
   const messageIdMade = facts.hasMessageId || !completes ? null : `<${spoolId}@${hostname}>`;
@@ -133,9 +135,4 @@ function heloName(helo: string): string {
 
 function addressLiteral(address: string): string {
   return isIPv6(address) ? `[IPv6:${address}]` : `[${address}]`;
-}
-
-/** RFC 5322 §3.3 in UTC. */
-function rfc5322Date(atMs: number): string {
-  return new Date(atMs).toUTCString().replace(/GMT$/, '+0000');
 }

@@ -3,11 +3,10 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { EnvelopeRecipient, SessionFacts } from '#domain/formats/smtp/envelope.ts';
-import { type CloudConnection, recogniseCloud } from './cloud/cloud-connection.ts';
+import { type CloudConnection, recogniseCloud } from './cloud/cloud-proof.ts';
 import type { ReceiveContext } from './context.ts';
-import type { Offer } from './extensions.ts';
 import type { ClosedTransaction, HeaderJudge, MailIntake } from './incoming-message.ts';
-import { parseMail, parseRecipient, type Sender } from './mail-command.ts';
+import { type Offer, parseMail, parseRecipient, type Sender } from './mail-command.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
 type Facts = Omit<SessionFacts, 'receivedAtMs'>;

@@ -6,7 +6,7 @@
 
 import type { ConnectionOptions } from 'node:tls';
 import { domainToASCII } from 'node:url';
-import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
+import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { writtenHop } from '#node/platform/config/written-settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';

@@ -10,9 +10,9 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
-import { MARKS } from '#domain/mail/cloud/mark-names.ts';
+import { MARKS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type DestinationSpec, domainOf, type RouteOf } from '#node/mail/routing/mailer-table.ts';
-import { MODERN } from '#node/mail/smtp-client/tls/tls-levels.ts';
+import { MODERN } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';

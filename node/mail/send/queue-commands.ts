@@ -1,10 +1,16 @@
 /**
  * Runs the queue commands that other processes leave as files (node/storage/queue/queue-command.ts), in the order of their names.
  */
+
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import {
+  FLUSH_REQUEST_SUFFIX,
+  flushRequestSchema,
+  writeFlushResponse,
+} from '#node/storage/queue/flush-request.ts';
 import {
   COMMAND_SUFFIX,
   type CommandResult,
@@ -18,6 +24,7 @@ import { spoolIdOf } from './delivery-jobs.ts';
 import { domainPattern } from './domain-pattern.ts';
 import { type Applied, applyCommand, type MessageCommandPorts } from './message-command.ts';
 import { stateOf } from './queue/state-journal.ts';
+import type { Scheduler } from './scheduler.ts';
 
 export interface CommandPorts extends MessageCommandPorts {
   readonly folder: string;
@@ -142,4 +149,38 @@ function parseCommand(text: string): QueueCommand | null {
   } catch {
     return null;
   }
+}
+
+/**
+ * Sends what waits for a domain when `receive` asks for it (ETRN, RFC 1985), and says how many mails that are.
+ *
+ * Questions come by files in a folder of their own, where they can ask for nothing else: `receive` talks to strangers, and must
+ * not be able to stop or delete mail (node/storage/queue/flush-request.ts).
+ * Takes the names of files in the folder.
+ */
+export function questionsAnswered(
+  folder: string,
+  scheduler: Pick<Scheduler, 'tryNow'>,
+  log: Log,
+): (name: string) => void {
+  return (name) => {
+    if (!name.endsWith(FLUSH_REQUEST_SUFFIX)) return;
+    const path = join(folder, name);
+    try {
+      const { domain } = flushRequestSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+      rmSync(path, { force: true });
+      const pattern = domainPattern(domain);
+      let waiting = 0;
+      scheduler.tryNow((mail) => {
+        const isMeant = pattern.isWaitedFor(mail);
+        if (isMeant) waiting += 1;
+        return isMeant;
+      });
+      writeFlushResponse(folder, name, waiting);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return; // The notification of its removal.
+      rmSync(path, { force: true });
+      log.warn({ error: (error as Error).message }, 'question about the queue not answered');
+    }
+  };
 }

@@ -10,6 +10,7 @@ import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import type { RouteOf } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import {
+  asTaken,
   type Group,
   groupsOf,
   isCalledOff,
@@ -26,7 +27,6 @@ import type { OpenBox } from './queue/queue-key.ts';
 import { type OpenMail, openMail } from './queue/queued-message.ts';
 import { type StateJournal, stateOf, type WaitingMail } from './queue/state-journal.ts';
 import type { Settlement } from './settlement.ts';
-import { asTaken } from './webmail/redundant-copies.ts';
 
 const OPENED_AT_ONCE = 8; // Mails opened between two turns of the event loop: some milliseconds.
 const DUE_AT_ONCE = 250; // Of those that were tried before, between two ticks: a thousand a second.

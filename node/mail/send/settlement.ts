@@ -26,8 +26,7 @@ import type { Link } from './connections/connection.ts';
 import { domainPattern } from './domain-pattern.ts';
 import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
 import type { StateJournal } from './queue/state-journal.ts';
-import { CANCELLED_TEXTS } from './report-mail.ts';
-import { isWanted, type ReportKind, type Reports } from './reports.ts';
+import { CANCELLED_TEXTS, isWanted, type ReportKind, type Reports } from './reports.ts';
 
 /** RFC 7372: DKIM, SPF and reverse DNS. 5.7.27 is a sender domain with a null MX (RFC 7505). */
 const FAILED_CHECK = /^5\.7\.2[0-7]$/;

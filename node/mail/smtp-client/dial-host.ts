@@ -4,12 +4,16 @@
  * Errors: `DialError`, never permanent: the mailer table names the host, so it is there, or will be.
  */
 
+import { lookup } from 'node:dns/promises';
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { LRUCache } from 'lru-cache';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type Answer, ownAnswer } from './delivery-result.ts';
-import { hostAddresses } from './host-addresses.ts';
 import { NO_DEMAND, type TlsDemand } from './tls/tls-requirement.ts';
+
+const PATIENCE_MS = 5000;
+const REMEMBERED_MAX = 1000;
 
 export interface Dialled {
   readonly socket: Socket;
@@ -45,6 +49,10 @@ export interface DialOptions {
   /** Absent: the system chooses. */
   readonly source?: Source | undefined;
 }
+
+export type LookUp = (host: string) => Promise<string[]>;
+
+const system: LookUp = async (host) => (await lookup(host, { all: true })).map(({ address }) => address);
 
 const addressesOf = hostAddresses();
 
@@ -133,3 +141,40 @@ export const ownAddresses = (): string[] =>
   Object.values(networkInterfaces())
     .flatMap((entries = []) => entries.map(({ address }) => address))
     .filter((address) => !isLoopback(address));
+
+/**
+ * The addresses of a host that an operator named, as the system knows them (also from /etc/hosts).
+ *
+ * The system looks up in threads that the disk needs, too, and takes half a minute where DNS is silent. So all connections to
+ * a host share one question, and after some seconds the addresses of the last answer serve.
+ * Errors: those of the look-up; `EAI_AGAIN` when there is no answer in time and none from before.
+ */
+export function hostAddresses(ask: LookUp = system, patienceMs = PATIENCE_MS): LookUp {
+  const asked = new Map<string, Promise<string[]>>();
+  const last = new LRUCache<string, string[]>({ max: REMEMBERED_MAX });
+
+  function question(host: string): Promise<string[]> {
+    const running = asked.get(host);
+    if (running) return running;
+    const answer = ask(host)
+      .then((addresses) => {
+        last.set(host, addresses);
+        return addresses;
+      })
+      .finally(() => asked.delete(host));
+    asked.set(host, answer);
+    return answer;
+  }
+
+  return async (host) => {
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<string[]>((resolve, reject) => {
+      timer = setTimeout(() => {
+        const known = last.get(host);
+        if (known) resolve(known);
+        else reject(Object.assign(new Error('DNS is silent'), { code: 'EAI_AGAIN' }));
+      }, patienceMs);
+    });
+    return Promise.race([question(host), late]).finally(() => clearTimeout(timer));
+  };
+}

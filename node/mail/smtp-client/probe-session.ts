@@ -4,10 +4,10 @@
  */
 import { resolveMx } from 'node:dns/promises';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
-import { tlsLevels } from '#node/mail/smtp-client/tls/tls-levels.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type Dialled, dialHost, type Source } from './dial-host.ts';
 import { commandLimits, openSession, TLS_WANTED } from './session.ts';
+import { tlsLevels } from './tls/tls-requirement.ts';
 
 export interface QuestionSession {
   /** Open, and nothing was said without a question: the next reply would else be taken for another's. */

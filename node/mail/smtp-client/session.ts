@@ -6,9 +6,10 @@
  *
  * Errors: `openSession` rejects with `SessionFault`; `tls` only when TLS was refused or its handshake failed.
  */
+
+import { createHmac } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect, TLSSocket } from 'node:tls';
-import { type Credentials, logIn } from './auth.ts';
 import { type ReplyReader, replyReader } from './reply-reader.ts';
 import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionFault } from './session-error.ts';
 import { NO_STARTTLS } from './tls/tls-failure.ts';
@@ -229,4 +230,41 @@ export function commandLimits(idleTimeoutMs: number): CommandLimits {
     blockMs: (idleTimeoutMs * 3) / 5, // 3 minutes
     endMs: idleTimeoutMs * 2, // 10 minutes
   };
+}
+
+export interface Credentials {
+  readonly user: string;
+  readonly password: string;
+}
+
+/** Sends a line and gives the reply. */
+type Ask = (line: string) => Promise<string>;
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64');
+
+/**
+ * Signs in at a next hop: AUTH PLAIN, LOGIN or CRAM-MD5, the first of them that it offers (RFC 4954, 4616, 2195).
+ * `offered`: what follows AUTH in the reply to EHLO. Rejects with `SessionFault`.
+ */
+export async function logIn(ask: Ask, offered: string, { user, password }: Credentials): Promise<void> {
+  const mechanisms = offered.toUpperCase().split(/[\s=]+/);
+  let reply: string;
+  if (mechanisms.includes('PLAIN') || !mechanisms.some((name) => name === 'LOGIN' || name === 'CRAM-MD5')) {
+    reply = await ask(`AUTH PLAIN ${base64(`\0${user}\0${password}`)}`);
+  } else if (mechanisms.includes('LOGIN')) {
+    await askedOn(ask, 'AUTH LOGIN');
+    await askedOn(ask, base64(user));
+    reply = await ask(base64(password));
+  } else {
+    const challenge = Buffer.from(await askedOn(ask, 'AUTH CRAM-MD5'), 'base64').toString();
+    reply = await ask(base64(`${user} ${createHmac('md5', password).update(challenge).digest('hex')}`));
+  }
+  if (!reply.startsWith('2')) throw new SessionFault('reply', 'sign-in refused', reply);
+}
+
+/** Gives what the next hop wants to be answered. */
+async function askedOn(ask: Ask, line: string): Promise<string> {
+  const reply = await ask(line);
+  if (!reply.startsWith('334')) throw new SessionFault('reply', 'sign-in refused', reply);
+  return reply.slice(4).trim();
 }

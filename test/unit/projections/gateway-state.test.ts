@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
-import { deviceSettingsSchema } from '#domain/mail/devices/device-settings.ts';
+import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';

@@ -7,13 +7,19 @@
  */
 
 import { setTimeout as wait } from 'node:timers/promises';
+import type { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
-import type { Directory, DirectorySettings } from '#domain/users/directories.ts';
-import { type DirectoryLookup, isPartnerOf } from '#domain/users/directories.ts';
+import {
+  type Directory,
+  type DirectoryLookup,
+  type DirectorySettings,
+  isPartnerOf,
+} from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { openSecret } from '../context/context.ts';
 import { readPeople } from './ldap-lookup.ts';
@@ -33,7 +39,7 @@ interface Answer {
 
 interface Asked {
   /** By `addressKey`. */
-  readonly answers: Map<string, Answer>;
+  readonly answers: LRUCache<string, Answer>;
   /** Null: it answers. */
   silence: { readonly untilMs: number; readonly why: string } | null;
   /** That answered last: it is asked first. */
@@ -71,7 +77,7 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
     const known = states.get(settings);
     if (known) return known;
     const ask = inBatches(PEOPLE_MAX, (people) => read(settings, made, people));
-    const made: Asked = { answers: new Map(), silence: null, server: null, ask };
+    const made: Asked = { answers: boundedCache(ANSWERS_MAX), silence: null, server: null, ask };
     states.set(settings, made);
     return made;
   }
@@ -136,7 +142,7 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
           password: await openSecret(keys, settings.user.password),
         };
         const found = await readPeople(fetch, { ...settings, server, user }, open, ANSWER_MS);
-        for (const [address, person] of found) remember(state.answers, address, { atMs: nowMs(), person });
+        for (const [address, person] of found) state.answers.set(address, { atMs: nowMs(), person });
         Object.assign(state, { silence: null, server });
         return;
       } catch (error) {
@@ -169,13 +175,6 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
       await Promise.race([asked, wait(WAIT_MS, undefined, { ref: false })]);
     },
   };
-}
-
-/** The oldest goes when there are too many. */
-function remember(answers: Map<string, Answer>, address: string, answer: Answer): void {
-  answers.delete(address);
-  answers.set(address, answer);
-  if (answers.size > ANSWERS_MAX) answers.delete(answers.keys().next().value as string);
 }
 
 /** One question at a time, about everybody who was asked about while the one before was under way. */

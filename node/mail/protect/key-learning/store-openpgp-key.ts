@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
@@ -35,7 +36,7 @@ export function openPgpKeyKeeper({
   log,
   nowMs,
 }: KeepKeyPorts): KeepOpenPgpKey {
-  const updatedAtMs = new Map<string, number>();
+  const updatedAtMs = boundedCache<number>(UPDATES_MAX);
   const undecided = (): number => {
     let count = 0;
     for (const { status } of models.partnerKeys.all()) if (status === 'untrusted') count += 1;
@@ -80,7 +81,6 @@ export function openPgpKeyKeeper({
     if (decision.kind === 'refused' || decision.events.length === 0) return;
     const reason = cameWith(mail, signed ? 'with the signed mail' : 'with the mail');
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: at };
-    if (updatedAtMs.size >= UPDATES_MAX) updatedAtMs.clear();
     updatedAtMs.set(fingerprint, at);
     const kept = outbox
       .record({ of: 'partner-key', command, meta })

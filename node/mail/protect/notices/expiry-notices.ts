@@ -21,7 +21,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type EndingMail, sendEndingMail } from './internal-notice.ts';
+import { type EndingMail, sendEndingMail } from './system-mail.ts';
 
 const POLL_MS = 3_600_000;
 const PARTNER_MS = 14 * 86_400_000; // Time to ask for a new one; a partner who writes has sent it by then.

@@ -2,9 +2,10 @@
 
 import { createHash } from 'node:crypto';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
-import { buildNotice } from '#domain/mail/notice.ts';
+import { buildNotice, reportDomain } from '#domain/mail/notice.ts';
 import { finishCopy, type SigningPorts } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
+import type { ExpiryDeps } from '#node/pki/ca/expiries.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type QueuedKind, type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { type QueueCopy, type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
@@ -97,3 +98,31 @@ export const noticePieces =
   ): OwnMail['pieces'] =>
   (messageId) =>
     buildNotice({ ...notice, nowMs: nowMs(), messageId, kind: 'auto-generated' });
+
+export interface EndingMail {
+  readonly to: string;
+  readonly subject: string;
+  readonly lines: readonly string[];
+}
+
+/** A mail of the gateway about what ends soon, to somebody inside. */
+export async function sendEndingMail(
+  { settings, layout, models, nowMs }: ExpiryDeps & { readonly nowMs: () => number },
+  { to, subject, lines }: EndingMail,
+): Promise<void> {
+  const atMs = nowMs();
+  await ownMails({ layout, hostname: settings.hostname, nowMs })({
+    id: `endings ${settings.node} ${atMs} ${to}`,
+    spoolId: `${settings.node}.0.endings`,
+    kind: 'notice',
+    sender: null,
+    to,
+    zone: 'inside',
+    pieces: noticePieces(() => atMs, {
+      from: `MAILER-DAEMON@${reportDomain(to, settings.hostname, models.people.organisationOf(to))}`,
+      to,
+      subject,
+      text: lines.join('\n'),
+    }),
+  });
+}

@@ -4,7 +4,7 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { reportDomain } from '#domain/mail/report-domain.ts';
+import { reportDomain } from '#domain/mail/notice.ts';
 import { formatDay } from '#domain/partners/pdf/date-format.ts';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import {

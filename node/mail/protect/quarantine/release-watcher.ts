@@ -6,11 +6,14 @@
  * in the middle of its release.
  */
 
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { plainClaim } from '#domain/mail/author.ts';
 import { CLIENT_KEY_MISSING } from '#domain/policy/encryption.ts';
 import { isSignMethod, type Method, type SignMethod } from '#domain/policy/facts.ts';
 import { PERSON_UNKNOWN } from '#domain/policy/plan-in-doubt.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
   BEING_RETURNED,
@@ -22,10 +25,13 @@ import {
   readReleaseRequest,
   releaseHeld,
   requestedReleases,
+  sealedOf,
 } from '#node/storage/spool/hold-folder.ts';
+import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { ProtectContext } from '../context/context.ts';
+import { type ProtectContext, withSealedFile } from '../context/context.ts';
 import type { FactsAnswer, FactsQuestion } from '../pipeline/contracts/requests.ts';
+import { type HoldReason, holdMail } from '../pipeline/enqueue/quarantine.ts';
 
 const POLL_MS = 500; // An operator who asks for a mail sees it move.
 const RECHECK_MS = 5 * 60_000;
@@ -135,4 +141,37 @@ export const nowPossible =
 function nothingWhenUnavailable(error: Error & { readonly code?: unknown }): null {
   if (error.code === 'unavailable') return null;
   throw error;
+}
+
+/**
+ * Writes into a held mail what an operator wants of it: which rule it passes from now on (SpoolHeader.pastRules), or that it
+ * goes back to its sender (SpoolHeader.sendBack). Durable when resolved.
+ */
+export async function writeWish(
+  layout: Layout,
+  keys: Pick<KeysPort, 'openSealedKey'>,
+  holdId: string,
+  wish: ReleaseRequest,
+): Promise<void> {
+  return withSealedFile(sealedOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
+    const { octets } = file;
+    const { header, why } = asWished(file.header, wish);
+    // The same recipients of the same mail are the same hold: it is put over itself.
+    await holdMail(layout, header, octets, header.envelope.recipients, why);
+  });
+}
+
+/** The last wish counts: a mail that was to be returned is not, once somebody wants it to be processed. */
+function asWished(
+  { sendBack: _, ...header }: SpoolHeader,
+  { pastRule, sendBack }: ReleaseRequest,
+): { header: SpoolHeader; why: HoldReason } {
+  if (sendBack) return { header: { ...header, sendBack }, why: { reason: BEING_RETURNED, waitsFor: [] } };
+  if (pastRule === null) return { header, why: { reason: 'being released', waitsFor: [] } };
+  const pastRules = [...new Set([...(header.pastRules ?? []), pastRule])];
+  const reason = `released past the rule: ${pastRule}`;
+  return {
+    header: { ...header, pastRules, releasedAtMs: Date.now() },
+    why: { reason, waitsFor: [], rule: pastRule },
+  };
 }

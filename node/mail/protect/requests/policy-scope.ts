@@ -4,7 +4,7 @@
  * Mail from inside: the rules of the organisation that it is by, for all recipients; those of another organisation are
  * strangers to it. Mail from outside: for each recipient the rules of his own organisation.
  */
-import { organisationOfMail } from '#domain/mail/organisation-of-mail.ts';
+import { organisationOfMail } from '#domain/mail/author.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type {
   DecidingBook,

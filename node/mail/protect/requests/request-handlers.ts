@@ -15,6 +15,7 @@ import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import { type ProvisionKeys, presentOpenPgpKey, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
 import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type PeopleDirectory, senderPerson } from '../directory/user-directory.ts';
 import type { Learn } from '../key-learning/learn-capabilities.ts';
@@ -215,16 +216,14 @@ function fieldsOf(book: RuleBook | undefined): readonly string[] {
  * In memory: a restart begins a new hour.
  */
 function alertTurns(nowMs: () => number): (to: string, rules: string) => AlertTurn {
-  const counted = new Map<string, { readonly sinceMs: number; count: number }>();
+  const counted = boundedCache<{ readonly sinceMs: number; count: number }>(COUNTED_MAX);
   return (to, rules) => {
     const key = `${to}\n${rules}`;
     const atMs = nowMs();
     let hour = counted.get(key);
     if (!hour || atMs - hour.sinceMs >= HOUR_MS) {
       hour = { sinceMs: atMs, count: 0 };
-      counted.delete(key);
       counted.set(key, hour);
-      if (counted.size > COUNTED_MAX) counted.delete(counted.keys().next().value as string);
     }
     hour.count += 1;
     if (hour.count < ALERTS_MAX) return { kind: 'tell' };

@@ -3,11 +3,12 @@
  * else than themselves keeps from going on, by reason, and facts that wait for the log.
  */
 
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 const REASON_CHARS_MAX = 200;
 
@@ -44,8 +45,7 @@ export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>):
     const text = JSON.stringify({ v: 1, facts, waits });
     if (text === told) return;
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-    writeFileSync(`${path}.new`, text, { mode: FILE_MODE });
-    renameSync(`${path}.new`, path);
+    replaceFile(path, text, FILE_MODE);
     told = text;
   }
   tell();

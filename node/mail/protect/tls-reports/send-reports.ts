@@ -20,8 +20,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { boundsOf, dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import type { ProtectContext } from '../context/context.ts';
-import { type ReportFacts, reportBody, submitterOf } from './report-body.ts';
-import { reportMail } from './report-mail.ts';
+import { type ReportFacts, reportBody, reportMail, submitterOf } from './report-mail.ts';
 
 const POLL_MS = 600_000;
 const SPREAD_MS = 4 * 3_600_000; // §4.1: not all at midnight.

@@ -1,4 +1,6 @@
 /** What follows from a note of a webmail server: a change of the account, or a line in the trace of the mail that it is about. */
+
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import {
   type WebmailAccount,
   type WebmailAccountCommand,
@@ -6,14 +8,14 @@ import {
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
 import { openMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
-import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { CODE_MINUTES, type Note } from '#node/partners/webmail/protocol/notes.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
+import { noticePieces } from '../notices/system-mail.ts';
 import { tellPartner } from './notify-recipient.ts';
 import { answerRecall, RECALL_NEWS, type SenderPorts, tellOfLetter, wantsReceipt } from './notify-sender.ts';
-import { mailCode } from './send-sign-in-code.ts';
 
 export type ObeyNote = (note: Note, account: WebmailAccount) => Promise<void>;
 
@@ -73,4 +75,33 @@ function trace(
   if (spoolId === null) return;
   const act = note.note === 'recalled' ? RECALL_NEWS[note.found] : note.note;
   journal.write({ atMs: note.atMs, event: 'mailbox', act, spoolId, recipient });
+}
+
+/**
+ * Mails the code that a webmail server asks for behind a password: it sends nothing itself. One that is older than it is good for is
+ * forgotten: the gateways were away, and its reader has signed in anew.
+ * Resolves when it is queued.
+ */
+async function mailCode(
+  { write, models, node, nowMs }: Pick<SenderPorts, 'write' | 'models' | 'node' | 'nowMs'>,
+  { mailbox, code, language, atMs }: Extract<Note, { readonly note: 'code' }>,
+  { address: to, sender }: Pick<WebmailAccount, 'address' | 'sender'>,
+): Promise<void> {
+  const expiresAtMs = atMs + CODE_MINUTES * 60_000;
+  if (nowMs() >= expiresAtMs) return;
+  const [domain = ''] = [...models.people.domains()].map((one) => one.domain).sort();
+  // A partner knows nobody else here; and every domain has a postmaster (RFC 5321 §4.5.1).
+  const from = sender === '' ? `postmaster@${domain}` : sender;
+  const t = noticeTexts(language);
+  await write({
+    id: `webmail code ${mailbox} ${atMs}`,
+    spoolId: `${node}.0.webmail-code`,
+    ...{ kind: 'notice', sender: null, to, zone: 'outside', expiresAtMs },
+    pieces: noticePieces(nowMs, {
+      from,
+      to,
+      subject: t('code.webmail.subject'),
+      text: t('code.webmail.text', { code: `${code.slice(0, 4)} ${code.slice(4)}`, minutes: CODE_MINUTES }),
+    }),
+  });
 }

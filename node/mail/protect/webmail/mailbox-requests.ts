@@ -2,13 +2,16 @@
  * The main thread's answer about the mailbox of one recipient: the one there is, a new one, or what it waits for. A known one is
  * answered from the read models, so that its mail goes on when the log takes no events.
  */
+
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
 import { mailboxRecord, partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
+import { recallItem } from '#node/partners/webmail-accounts/recall-message.ts';
 import { isLogReadOnly } from '#node/storage/ledger/execute.ts';
-import { catchUp } from '../context/context.ts';
-import type { MailboxAnswer, MailboxQuestion } from '../pipeline/contracts/requests.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { catchUp, type ProtectContext } from '../context/context.ts';
+import type { MailboxAnswer, MailboxQuestion, TakeBackQuestion } from '../pipeline/contracts/requests.ts';
 import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
 import { announceAt } from './notify-recipient.ts';
 
@@ -87,3 +90,27 @@ async function accountFor(
     ? done.account
     : accountFor(ports, { spoolId, sender, recipient, reset: false });
 }
+
+interface Ports extends Pick<ProtectContext, 'layout' | 'node' | 'models' | 'nowMs'> {
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+}
+
+/** Takes back the letters that their sender has named; false when none is in a mailbox. Rejects as the log does: the answer waits then, as any mail. */
+export const letterTakeBack =
+  (ports: Ports) =>
+  async ({ spoolId, sender, letters }: TakeBackQuestion): Promise<boolean> => {
+    let isFound = false;
+    for (const { item, mailbox } of letters) {
+      const account = [...ports.models.webmail.accounts()].find(({ name }) => name.startsWith(mailbox));
+      if (!account) continue;
+      const meta = {
+        requestId: `take back|${spoolId}|${item}`,
+        actor: `sender/${sender}`,
+        reason: 'by an answer to the notice',
+        atMs: ports.nowMs(),
+      };
+      const end = await recallItem(ports, { item, recipient: account.address, sender, by: 'sender' }, meta);
+      isFound ||= end !== 'none';
+    }
+    return isFound;
+  };

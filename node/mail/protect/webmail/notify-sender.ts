@@ -4,7 +4,7 @@
  */
 
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { reportDomain } from '#domain/mail/report-domain.ts';
+import { reportDomain } from '#domain/mail/notice.ts';
 import {
   type MessageStatus,
   type MessageStatusCommand,

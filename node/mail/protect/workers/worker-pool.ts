@@ -8,7 +8,11 @@
 import { Worker } from 'node:worker_threads';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { isProgramAway } from './fault.ts';
-import { choosePlace, QUICK_MS_MAX, type WorkerLoad } from './worker-placement.ts';
+
+const SMALL_PER_LARGE = 4;
+/** A worker full of ordinary mails is through with each in a fraction of it. */
+const QUICK_MS_MAX = 1000;
+const LATELY_MS = 200;
 
 const NEVER_MS = Number.NEGATIVE_INFINITY;
 
@@ -17,7 +21,7 @@ export interface PoolOptions<J> {
   readonly workers: number;
   /** Mails at once in one worker: they wait for fsync and signatures most of the time. */
   readonly perWorkerMax: number;
-  /** Several such jobs count as one (worker-placement.ts); absent: none is. */
+  /** Several such jobs count as one (see `choosePlace`); absent: none is. */
   readonly isSmall?: (job: J) => boolean;
   readonly memoryMb: number;
   readonly timeoutMs: number;
@@ -230,4 +234,42 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
       await Promise.all([...all].map((slot) => slot.worker.terminate()));
     },
   };
+}
+
+/** Places are counted at once: a job is entered a moment after it got its own. */
+export interface WorkerLoad {
+  small: number;
+  large: number;
+  /** When its last job ended, if that had taken QUICK_MS_MAX at most. */
+  quickAtMs: number;
+}
+
+interface Wanted {
+  readonly isSmall: boolean;
+  /** Of large mails, and of all in a worker that is not quick. */
+  readonly perWorkerMax: number;
+  readonly nowMs: number;
+}
+
+/**
+ * Which worker a mail goes to. Pure.
+ *
+ * Small mails stay together in a worker that gets through them quickly: there they take each step together, which costs each far less
+ * (node/platform/runtime/batch.ts). All others go where there is least to do. A small mail can be much work, too, as one to many recipients
+ * of a PDF is, and the time of a mail runs while it shares its worker.
+ * Its number; null: all are full. Null among the `workers`: not started, which it is only when no other one is idle.
+ */
+export function choosePlace(
+  workers: readonly (WorkerLoad | null)[],
+  { isSmall, perWorkerMax, nowMs }: Wanted,
+): number | null {
+  let best: number | null = null;
+  let least = perWorkerMax;
+  for (const [at, worker] of workers.entries()) {
+    const isQuick = worker?.large === 0 && nowMs - worker.quickAtMs < LATELY_MS;
+    const load = worker === null ? 0 : (worker.large + worker.small) / (isQuick ? SMALL_PER_LARGE : 1);
+    if (worker !== null && (load === 0 || (isSmall && isQuick && load < perWorkerMax))) return at;
+    if (load < least) [best, least] = [at, load];
+  }
+  return best;
 }

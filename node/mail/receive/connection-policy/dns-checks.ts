@@ -4,11 +4,13 @@
  * Errors: never rejects. Only an answer that there is no such name or record is a no; a resolver that is silent, refuses or fails
  *         says nothing, so that a broken resolver turns no mail away.
  */
+
 import { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
-import type { DnsCheck } from '#domain/mail/connection-rules/dns-checks.ts';
+import type { DnsCheck } from '#domain/mail/connection-rules/receive-limits.ts';
 import { writtenHost } from '#node/platform/config/written-settings.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { ipv6Groups, isHostName } from './client-address.ts';
 
 const QUERY_MS = 1500;
@@ -90,14 +92,12 @@ export function dnsQuestions(server?: string): DnsQuestions {
 
 /** Keeps the result of each lookup for a while; a failed one only for `failureMs`. */
 function cache<T>(failureMs: number): (key: string, lookUp: () => Promise<T>) => Promise<T> {
-  const entries = new Map<string, { readonly result: Promise<T>; untilMs: number }>();
+  const entries = boundedCache<{ readonly result: Promise<T>; untilMs: number }>(REMEMBERED_MAX);
   return (key, lookUp) => {
     const known = entries.get(key);
     if (known && performance.now() < known.untilMs) return known.result;
     const entry = { result: lookUp(), untilMs: performance.now() + REMEMBERED_MS };
-    entries.delete(key);
     entries.set(key, entry);
-    if (entries.size > REMEMBERED_MAX) entries.delete(entries.keys().next().value as string);
     void entry.result.then((result) => {
       if (result === 'unsure') entry.untilMs = performance.now() + failureMs;
     });

@@ -1,8 +1,10 @@
 /**
  * How often a client does something: so many times in a minute, and evenly so from then on.
  */
+
 import { isIPv6 } from 'node:net';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { ipv6Groups } from './client-address.ts';
 
 const REMEMBERED_MAX = 100_000; // Then the client that was silent for the longest time is forgotten.
@@ -13,7 +15,7 @@ interface Allowance {
 }
 
 export class PeerRates {
-  readonly #allowances = new Map<string, Allowance>();
+  readonly #allowances = boundedCache<Allowance>(REMEMBERED_MAX);
   readonly #nowMs: () => number;
 
   constructor(nowMs: () => number = () => performance.now()) {
@@ -28,11 +30,7 @@ export class PeerRates {
     const grown = known ? known.left + ((atMs - known.atMs) * perMinute) / MINUTE_MS : perMinute;
     const left = Math.min(perMinute, grown);
     const isTaken = left >= 1;
-    this.#allowances.delete(key); // Behind the others: it is the newest now.
     this.#allowances.set(key, { left: isTaken ? left - 1 : left, atMs });
-    if (this.#allowances.size > REMEMBERED_MAX) {
-      this.#allowances.delete(this.#allowances.keys().next().value as string);
-    }
     return isTaken;
   }
 }

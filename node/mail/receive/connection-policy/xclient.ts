@@ -27,7 +27,7 @@ const NOT_AVAILABLE = /^\[(?:UNAVAILABLE|TEMPUNAVAIL)\]$/i;
 /** `line` is the whole command. Null when anything in it is wrong: half of it must not count. */
 export function readXclient(line: string): NamedClient | null {
   const words = line.split(' ').filter((word) => word !== '');
-  const client: { -readonly [K in keyof NamedClient]: NamedClient[K] } = {};
+  const client: Draft = {};
   const seen = new Set<string>();
   for (const word of words.slice(1)) {
     const at = word.indexOf('=');

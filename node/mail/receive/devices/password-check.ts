@@ -5,6 +5,7 @@
  * A device that sends a mail a second signs in each time. What was right from its address is remembered as a digest under
  * a key of this process, and costs nothing the next time, also while somebody else there guesses.
  */
+
 import { randomBytes } from 'node:crypto';
 import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
 import {
@@ -15,6 +16,8 @@ import {
   type ScramVerifier,
   sha256,
 } from '#node/platform/auth/scram.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { counting, type ToldDevice, type ToldDevices } from './device-registry.ts';
 
 const RUNNING_MAX = 2; // Of the thread pool, where mails are synced to disk.
@@ -45,10 +48,11 @@ export function passwordCheck(
   const guard = createLockout();
   const secret = randomBytes(32);
   /** Digests of what was right: device, network, password. Without a password: something was, there. */
-  const right = new Set<string>();
+  const right = boundedCache<true>(REMEMBERED_MAX);
   const underWay = new Map<string, Promise<Checked>>();
-  let running = 0;
-  const waiting: (() => void)[] = [];
+  const limit = concurrencyLimit(RUNNING_MAX);
+  /** Hashes that are running or waiting. */
+  let pending = 0;
 
   const placeOf = (name: string, peer: string): string => `${name.toLowerCase()} ${networkOf(peer)}`;
   /**
@@ -68,8 +72,7 @@ export function passwordCheck(
 
   function succeeded(device: ToldDevice, peer: string, password: string): ToldDevice {
     guard.succeeded(...guarded(device.name, peer));
-    for (const one of [password, '']) right.add(digestOf(device, peer, one));
-    while (right.size > REMEMBERED_MAX) right.delete(right.values().next().value as string);
+    for (const one of [password, '']) right.set(digestOf(device, peer, one), true);
     return device;
   }
 
@@ -86,16 +89,11 @@ export function passwordCheck(
     return 'wrong';
   }
 
-  async function inTurn<T>(run: () => Promise<T>): Promise<T> {
-    if (running >= RUNNING_MAX) await new Promise<void>((resolve) => waiting.push(resolve));
-    else running += 1;
-    try {
-      return await run();
-    } finally {
-      const next = waiting.shift();
-      if (next) next();
-      else running -= 1;
-    }
+  function inTurn<T>(run: () => Promise<T>): Promise<T> {
+    pending += 1;
+    return limit(run).finally(() => {
+      pending -= 1;
+    });
   }
 
   return {
@@ -107,7 +105,7 @@ export function passwordCheck(
       // An application that opens ten connections at once has tried once.
       const same = digest && underWay.get(digest);
       if (same) return same;
-      if (waiting.length >= WAITING_MAX || guard.attempt(...guarded(name, peer), Date.now()) > 0)
+      if (pending >= RUNNING_MAX + WAITING_MAX || guard.attempt(...guarded(name, peer), Date.now()) > 0)
         return 'wait';
       const checking = tried(device, verifiers, password, peer);
       if (digest) underWay.set(digest, checking);

@@ -19,8 +19,13 @@ import {
   tlsOf,
 } from '#node/mail/smtp-client/session.ts';
 import { ANCHOR_LEARNED, LOOPS_BACK, SessionFault } from '#node/mail/smtp-client/session-error.ts';
-import type { TlsLevel, TlsOptionsOf } from '#node/mail/smtp-client/tls/tls-levels.ts';
-import { type Proof, proofOf, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import {
+  type Proof,
+  proofOf,
+  type TlsDemand,
+  type TlsLevel,
+  type TlsOptionsOf,
+} from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
 import type { NextHopOffer, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';

@@ -11,8 +11,7 @@ import { DialError, type Dialled, serverOf } from '#node/mail/smtp-client/dial-h
 import { ANCHOR_LEARNED, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { isAllowedMx } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { NO_STARTTLS, NOT_IN_POLICY, TLSA_UNUSABLE } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
-import { levelFor, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { levelFor, type TlsDemand, type TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { TlsTally } from '../tls/tls-statistics.ts';
 import { type Link, LinkError, type LinkSettings, openLink } from './connection.ts';

@@ -12,8 +12,7 @@ import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError } from '#node/mail/smtp-client/dial-host.ts';
 import type { Link } from '../connections/connection.ts';
 import { type Reached, type ReachPorts, reach } from '../connections/connector.ts';
-import { destinationLimits, type LimitPorts } from './destination-limits.ts';
-import { asksForLess } from './throttle.ts';
+import { asksForLess, destinationLimits, type LimitPorts } from './throttle.ts';
 
 const IDLE_KEEP_MS = 5000; // A little longer than Postfix keeps its own (2 s): bursts come back within seconds.
 const CARRIED_MAX = 1000; // Behind a load balancer a connection for ever would never be balanced again.

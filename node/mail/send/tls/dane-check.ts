@@ -5,6 +5,7 @@
  * OpenSSL judges the path from it as it does with any authority. It has to know it before the handshake, while the
  * record may hold no more than its digest: the first connection learns the certificate, the next one uses it.
  */
+
 import type { X509Certificate } from 'node:crypto';
 import {
   type ConnectionOptions,
@@ -13,9 +14,9 @@ import {
   type PeerCertificate,
   type TLSSocket,
 } from 'node:tls';
+import { LRUCache } from 'lru-cache';
 import { TLSA_MISMATCH } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import { MODERN } from '#node/mail/smtp-client/tls/tls-levels.ts';
-import type { DaneDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { type DaneDemand, MODERN } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import {
   certificateIn,
   DANE_EE,
@@ -41,7 +42,7 @@ export type DaneChecks = (demand: DaneDemand) => DaneCheck;
 
 export function daneChecks(): DaneChecks {
   /** Certificates of authorities, by the record that names them. */
-  const anchors = new Map<string, X509Certificate>();
+  const anchors = new LRUCache<string, X509Certificate>({ max: ANCHORS_MAX });
 
   function anchorOf(record: Tlsa): X509Certificate | null {
     const isWhole = record.selector === 0 && record.matching === 0;
@@ -53,7 +54,6 @@ export function daneChecks(): DaneChecks {
     for (const record of records) {
       const found = anchorOf(record) === null && issuers.find((one) => matches(record, one));
       if (!found) continue;
-      if (anchors.size >= ANCHORS_MAX) anchors.clear();
       anchors.set(textOf(record), found);
       learned = true;
     }

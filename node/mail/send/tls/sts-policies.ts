@@ -6,10 +6,17 @@
  * policy only where none is known yet, or another one is announced. Without a valid one it goes as to any domain.
  */
 
+import { readFileSync } from 'node:fs';
+import { z } from 'zod';
 import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
+import { FILE_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type KeptPolicy, keptPolicies } from './sts-policy-store.ts';
+
+const KEPT_MAX = 20_000; // Some MB.
+const USE_NOTED_MS = 86_400_000; // More often is not worth a write.
 
 const LOOKED_UP_MS = 60_000; // For so long one look at DNS serves all connections to a domain.
 const FETCH_AGAIN_MS = 300_000; // RFC 8461 §3.3: after a failure, not before five minutes.
@@ -42,7 +49,7 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
   const { now, log } = ports;
   const kept = keptPolicies(ports.path, now, log);
   const looks = new Map<string, { atMs: number; policy: Promise<KeptPolicy | null> }>();
-  const notBeforeMs = new Map<string, number>();
+  const notBeforeMs = boundedCache<number>(FAILURES_MAX);
   const isOld = ({ fetchedAtMs, maxAgeS }: KeptPolicy): boolean =>
     now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its time.
 
@@ -62,7 +69,6 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
   /** Null: not now. What is known stays. */
   async function fetched(domain: string, id: string): Promise<KeptPolicy | null> {
     if (now() < (notBeforeMs.get(domain) ?? 0)) return null;
-    if (notBeforeMs.size >= FAILURES_MAX) notBeforeMs.clear();
     notBeforeMs.set(domain, now() + FETCH_AGAIN_MS);
     const end = await ports.get(`https://mta-sts.${domain}/.well-known/mta-sts.txt`);
     // §3.2: the media type tells a policy from something that strangers may put on the same server.
@@ -106,4 +112,73 @@ function faultTypeOf(end: FetchResult): string {
   if (end.kind === 'ok') return 'sts-policy-invalid';
   const isCertificate = /certificate|self.signed|altname/i.test(end.detail);
   return isCertificate ? 'sts-webpki-invalid' : 'sts-policy-fetch-error';
+}
+
+const keptSchema = z.record(
+  z.string(),
+  z.object({
+    id: z.string(),
+    mode: z.enum(['enforce', 'testing', 'none']),
+    maxAgeS: z.number(),
+    mx: z.array(z.string()),
+    fetchedAtMs: z.number(),
+    /** The last mail to the domain, to the day; absent: none since it was read. */
+    usedAtMs: z.number().optional(),
+  }),
+);
+
+export type KeptPolicy = z.infer<typeof keptSchema>[string];
+
+export interface KeptPolicies {
+  /** Null: none, or its time is over. */
+  valid(domain: string): KeptPolicy | null;
+  put(domain: string, policy: KeptPolicy): void;
+  /** Mail goes there. */
+  use(domain: string): void;
+  all(): readonly [string, KeptPolicy][];
+}
+
+/** MTA-STS policies on disk: they hold over restarts, until each one's time is over. */
+export function keptPolicies(path: string, now: () => number, log: Log): KeptPolicies {
+  const kept = new Map<string, KeptPolicy>(Object.entries(readKept(path, log)));
+
+  function valid(domain: string): KeptPolicy | null {
+    const known = kept.get(domain);
+    return known && now() < known.fetchedAtMs + known.maxAgeS * 1000 ? known : null;
+  }
+
+  function put(domain: string, policy: KeptPolicy): void {
+    kept.delete(domain); // The newest last.
+    kept.set(domain, policy);
+    for (const [old] of kept) {
+      if (valid(old) !== null && kept.size <= KEPT_MAX) continue;
+      kept.delete(old);
+    }
+    try {
+      replaceFile(path, JSON.stringify(Object.fromEntries(kept)), FILE_MODE);
+    } catch (error) {
+      log.warn({ error: (error as Error).message }, 'MTA-STS policies are kept in memory only');
+    }
+  }
+
+  return {
+    valid,
+    put,
+    use(domain) {
+      const known = kept.get(domain);
+      if (known && now() - (known.usedAtMs ?? known.fetchedAtMs) >= USE_NOTED_MS)
+        put(domain, { ...known, usedAtMs: now() });
+    },
+    all: () => [...kept],
+  };
+}
+
+function readKept(path: string, log: Log): Record<string, KeptPolicy> {
+  try {
+    return keptSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
+      log.warn('the kept MTA-STS policies cannot be read');
+    return {};
+  }
 }

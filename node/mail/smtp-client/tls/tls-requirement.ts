@@ -3,9 +3,19 @@
  * has proven to be that way. DANE goes before MTA-STS (RFC 8461 §2).
  */
 
+import { type ConnectionOptions, createSecureContext, getCACertificates } from 'node:tls';
+import { readPemFile } from '#node/platform/config/read-text-file.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import type { StsPolicy } from './sts-policy.ts';
-import type { TlsLevel } from './tls-levels.ts';
 import type { Tlsa } from './tlsa.ts';
+
+/** For opportunistic TLS anything is better than clear text. Elsewhere TLS 1.2 with AEAD and 1.3. */
+const LEGACY = { minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
+export const MODERN = {
+  minVersion: 'TLSv1.2',
+  ciphers:
+    'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM',
+} as const;
 
 export interface DaneDemand {
   readonly kind: 'dane';
@@ -42,4 +52,34 @@ export function proofOf(demand: TlsDemand, level: TlsLevel): Proof | null {
   if (demand.kind === 'dane' && demand.usable.length > 0) return 'dane';
   if (demand.kind === 'mta-sts' && demand.policy.mode === 'enforce') return 'mta-sts';
   return level === 'verified' ? 'certificate' : null;
+}
+
+export type TlsLevel = Settings['send']['routes'][number]['tls'];
+
+export type TlsOptionsOf = (level: TlsLevel) => ConnectionOptions;
+
+/**
+ * TLS options of each level of a route, made once: building a context parses the trust anchors every time.
+ * `caFile`: PEM trust anchors for `verified`, beside the built-in ones. Throws when it cannot be read.
+ */
+export function tlsLevels(caFile: string | null): TlsOptionsOf {
+  const own = caFile === null ? [] : [readPemFile(caFile)];
+  const made = new Map<TlsLevel, ConnectionOptions>();
+
+  function make(level: TlsLevel): ConnectionOptions {
+    if (level === 'none') return {};
+    if (level === 'mandatory')
+      return { secureContext: createSecureContext(MODERN), rejectUnauthorized: false };
+    const ca = [...getCACertificates('default'), ...own];
+    // Judged for reports, and taken whatever it is.
+    if (level === 'opportunistic')
+      return { secureContext: createSecureContext({ ...LEGACY, ca }), rejectUnauthorized: false };
+    return { secureContext: createSecureContext({ ...MODERN, ca }), rejectUnauthorized: true };
+  }
+
+  return (level) => {
+    const options = made.get(level) ?? make(level);
+    made.set(level, options);
+    return options;
+  };
 }

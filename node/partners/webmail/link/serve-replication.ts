@@ -1,6 +1,6 @@
 /**
  * How two webmail servers come to hold the same, though neither connects to the other: a gateway carries the changes of each to the
- * other (node/mail/send/webmail/copy-mailboxes.ts). A server that was lost and begins anew gets everything.
+ * other (node/mail/send/webmail/replicator.ts). A server that was lost and begins anew gets everything.
  *
  *   POST /copying        a gateway asks to be the one that does it, for a while
  *   GET  /changes        rows that were changed behind `after`, at most CHANGES_MAX

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { isBounce } from '#domain/mail/bounce.ts';
+import { isBounce } from '#domain/mail/author-claim.ts';
 
 const FROM = 'From: Alice <alice@example.org>';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { filesInText } from '#domain/mail/files-in-text.ts';
+import { filesInText } from '#domain/mail/carried-files.ts';
 import { propertiesOf } from '#domain/mail/properties.ts';
 import { mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
-import { writtenIn } from '#domain/mail/written-in.ts';
+import { writtenIn } from '#domain/mail/verdict.ts';
 
 const session: SessionFacts = {
   sessionId: 's',

@@ -1,10 +1,10 @@
 /** The guide to a mail server in the cloud, from what the log says of it and from the traces of all gateways. */
+
 import type { CloudKind, KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
-import { type ExchangeSetup, testWord } from '#domain/mail/cloud-setup/exchange-setup.ts';
+import { type ExchangeSetup, supportRequest, testWord } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
-import { supportRequest } from '#domain/mail/cloud-setup/support-request.ts';
 import { usualHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';

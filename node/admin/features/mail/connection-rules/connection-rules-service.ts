@@ -1,10 +1,9 @@
 /** The door for the management: rules and limits from the read models, changes by their decider, the past from the journal. */
 import { stringify } from 'yaml';
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import { compileRules } from '#domain/mail/connection-rules/compiled-rules.ts';
+import { compileRules, explainVisit } from '#domain/mail/connection-rules/compiled-rules.ts';
 import { DOOR_STREAM, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
 import { type ConnectionRule, readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
-import { explainVisit } from '#domain/mail/connection-rules/explain-connection.ts';
 import { type ReceiveLimits, receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
 import { DOOR_REFUSALS } from '#domain/mail/connection-rules/rejections.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -82,7 +81,12 @@ export function connectionRulesService(deps: ServiceDeps) {
       };
     },
     async setRules(
-      { source, version = models.connectionPolicy.version, dryRun = false, anyway = false }: ConnectionRulesChange,
+      {
+        source,
+        version = models.connectionPolicy.version,
+        dryRun = false,
+        anyway = false,
+      }: ConnectionRulesChange,
       by: Actor,
     ): Promise<ConnectionRulesChangeResult> {
       const read = readSource(source);

@@ -1,6 +1,7 @@
 /** What the management may do about connections: rules, limits for all, a dry run, and what was refused. */
+
+import type { ExplainedVisit } from '#domain/mail/connection-rules/compiled-rules.ts';
 import type { ConnectionRule } from '#domain/mail/connection-rules/connection-rule.ts';
-import type { ExplainedVisit } from '#domain/mail/connection-rules/explain-connection.ts';
 import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
 
 export type LimitName = keyof ReceiveLimits;

@@ -1,6 +1,6 @@
 /** Procedures about devices and relays. */
 import { z } from 'zod';
-import { deviceSettingsSchema } from '#domain/mail/devices/device-settings.ts';
+import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
 import {
   change,
   forwardTo,

@@ -1,9 +1,14 @@
 /** Devices and relays of the management: from the read model, changed by their decider. */
+
 import { X509Certificate } from 'node:crypto';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
-import { type DeviceCommand, deviceDecider, deviceStream } from '#domain/mail/devices/device.ts';
-import type { DeviceSettings } from '#domain/mail/devices/device-settings.ts';
+import {
+  type DeviceCertificate,
+  type DeviceCommand,
+  type DeviceSettings,
+  deviceDecider,
+  deviceStream,
+} from '#domain/mail/devices/device.ts';
 import { readablePassword } from '#node/admin/features/access/operators/password.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';

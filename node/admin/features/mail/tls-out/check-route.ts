@@ -3,10 +3,14 @@ import { join } from 'node:path';
 import { type ReportUri, reportUris } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { type DestinationSpec, routesBy } from '#node/mail/routing/mailer-table.ts';
 import { demandAt } from '#node/mail/send/tls/find-tlsa.ts';
-import { keptPolicies } from '#node/mail/send/tls/sts-policy-store.ts';
+import { keptPolicies } from '#node/mail/send/tls/sts-policies.ts';
 import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
-import { levelFor, proofOf, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import {
+  levelFor,
+  proofOf,
+  type TlsDemand,
+  type TlsLevel,
+} from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { DnsFault, type SecureDns, secureDnsOf } from '#node/platform/fetch/secure-dns.ts';

@@ -1,7 +1,7 @@
 /** Talks to a mail server as `send` would, to see whether it answers, which TLS it has, and whose mail it takes. */
 
 import type { QuestionSession } from '#node/mail/smtp-client/probe-session.ts';
-import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-levels.ts';
+import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type Finding, found } from './findings.ts';

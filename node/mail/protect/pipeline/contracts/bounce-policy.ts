@@ -2,7 +2,7 @@
 
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
-import { writtenIn } from '#domain/mail/written-in.ts';
+import { writtenIn } from '#domain/mail/verdict.ts';
 import { forgedSender } from '#domain/policy/mail-authentication.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 

@@ -3,7 +3,7 @@
  * that need the log. Types of both sides; the worker's side is `worker.ts`, the main thread's is `request-handlers.ts`.
  */
 
-import { withAddress } from '#domain/formats/address/with-address.ts';
+import { withAddress } from '#domain/formats/address/address.ts';
 import type { CloudOrigin, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Author, AuthorClaim, Stranger } from '#domain/mail/author.ts';

@@ -20,7 +20,7 @@ import { leftClosedIn } from '../content/protected-part.ts';
 import { disarmUnproven, isUnproven } from './disarm.ts';
 import type { Open, OpenContext, Opened } from './layer.ts';
 import { partOf } from './openpgp.ts';
-import { senderOf } from './signer-address.ts';
+import { senderOf } from './signer-validation.ts';
 
 /** Wrapped by the sender's server, by a relay, and forwarded. Each level multiplies the private key operations. */
 const DEPTH_MAX = 3;

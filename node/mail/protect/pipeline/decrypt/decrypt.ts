@@ -18,8 +18,7 @@ import type { Conversions } from '#domain/mail/conversions.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import { asksForRetry } from '#domain/mail/retry-decryption.ts';
 import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts';
-import { NO_PROTECTION, notShown, type Verdict, verdictOf } from '#domain/mail/verdict.ts';
-import { writtenIn } from '#domain/mail/written-in.ts';
+import { NO_PROTECTION, notShown, type Verdict, verdictOf, writtenIn } from '#domain/mail/verdict.ts';
 import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-book.ts';
 import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
 import { unpackedOnce, withoutWrapping } from '../content/winmail.ts';
@@ -30,7 +29,7 @@ import { openWithSentKeys } from './attached-openpgp-keys.ts';
 import { disarmed, disarmUnproven } from './disarm.ts';
 import type { OpenContext, Opened } from './layer.ts';
 import { withSignedOriginals } from './payload.ts';
-import { senderOf } from './signer-address.ts';
+import { senderOf } from './signer-validation.ts';
 import { newBudget, openLayers } from './unwrap-layers.ts';
 
 /** What the rule book says about all mails. */

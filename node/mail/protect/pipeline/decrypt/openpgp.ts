@@ -21,7 +21,7 @@ import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/v
 import { entityOf, type OpeningMail } from '../content/content.ts';
 import { keptBody, type LayerEnd, type OpenContext } from './layer.ts';
 import { fileEntity, hasExtension, insideOf, payloadOf, signedPart, textEntity } from './payload.ts';
-import { markedUnchecked, signedBySender } from './signer-address.ts';
+import { markedUnchecked, signedBySender } from './signer-validation.ts';
 
 /** Keys known for the addresses in From and Sender: a signature of anyone else is not the author's. */
 function signersOf(context: OpenContext): FindSigners {

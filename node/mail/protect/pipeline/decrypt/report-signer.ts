@@ -5,6 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
@@ -14,19 +15,16 @@ import type { Announced } from '../contracts/discovered-keys.ts';
 import type { Ask } from '../contracts/requests.ts';
 
 const SAID_MS = 5 * 60_000; // A partner that was forgotten meanwhile is known again within five minutes.
-const SAID_MAX = 1000; // Busy partners of a thread; beyond it all are told once more.
+const SAID_MAX = 1000; // Frequent senders, per thread.
 
-/** What was announced last for each address, and until when it need not be said again. */
-const said = new Map<string, { what: string; untilMs: number }>();
+/** The last announcement for each address. */
+const said = new LRUCache<string, string>({ max: SAID_MAX, ttl: SAID_MS });
 
 export async function announce(ask: Ask, announced: Announced): Promise<void> {
   const { address } = announced;
   const what = summaryOf(announced);
-  const before = said.get(address);
-  const nowMs = performance.now();
-  if (before?.what === what && nowMs < before.untilMs) return;
-  if (said.size >= SAID_MAX) said.clear();
-  said.set(address, { what, untilMs: nowMs + SAID_MS });
+  if (said.get(address) === what) return;
+  said.set(address, what);
   await ask('announced', announced);
 }
 

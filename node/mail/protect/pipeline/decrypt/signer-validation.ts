@@ -5,7 +5,12 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { TimeStampReport } from '#domain/mail/verdict.ts';
+import { LRUCache } from 'lru-cache';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { parseAddressList } from '#domain/formats/address/address-list.ts';
+import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
+import type { LayerReport, TimeStampReport } from '#domain/mail/verdict.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
@@ -18,7 +23,7 @@ const KEPT_MS = 10_000;
 const KEPT_MAX = 500; // Busy partners of a thread; some hundred octets each.
 const TIME_STEP_MS = 60_000; // Mails of the same minute are judged as of the same time.
 
-const judged = new Map<string, { readonly answer: SignerResult; readonly untilMs: number }>();
+const judged = new LRUCache<string, SignerResult>({ max: KEPT_MAX, ttl: KEPT_MS });
 
 /** `knowledge`: of the facts that the mail goes by; null: always asks. */
 export async function judgedSigner(
@@ -33,10 +38,9 @@ export async function judgedSigner(
   const time = question.isProven ? `at ${question.atMs}` : Math.floor(question.atMs / TIME_STEP_MS);
   const key = `${knowledge} ${question.purpose ?? ''} ${time} ${hash.digest('base64')}`;
   const known = judged.get(key);
-  if (known && performance.now() < known.untilMs) return known.answer;
+  if (known) return known;
   const answer = await ask('signer', question);
-  if (judged.size >= KEPT_MAX) judged.clear();
-  judged.set(key, { answer, untilMs: performance.now() + KEPT_MS });
+  judged.set(key, answer);
   return answer;
 }
 
@@ -65,4 +69,60 @@ export async function timeStampOf(
     report = { outcome: 'not-trusted', authority: identity.name };
   }
   return report;
+}
+
+type SignedLayer = Extract<LayerReport, { kind: 'signed' }>;
+
+/**
+ * Whose signature it is: the certificate or key must hold the one address in From, or the one in Sender, who then signed
+ * on behalf of the other (RFC 8550 §3, RFC 5322 §3.6.2). The gateway of a mail domain signs for all addresses of just that
+ * domain, and never as one of them.
+ * The layer with the address that counts in front; no longer valid when there is none.
+ */
+export function signedBySender(layer: SignedLayer, { from, sender }: OpenContext): SignedLayer {
+  if (layer.signer === null) return layer;
+  const { addresses, gatewayOf } = layer.signer;
+  if (gatewayOf !== undefined && layer.outcome === 'valid') {
+    const isItsDomain = from !== null && domainOf(from) === gatewayOf;
+    return isItsDomain
+      ? { ...layer, outcome: 'gateway' }
+      : { ...layer, outcome: 'not-verified', problem: from === null ? 'from-ambiguous' : 'address-mismatch' };
+  }
+  const place = (wanted: string | null): number =>
+    wanted === null ? -1 : addresses.findIndex((address) => addressKey(address) === addressKey(wanted));
+  const bound = place(from);
+  const at = bound >= 0 ? bound : place(sender);
+  const first = addresses[at];
+  const named = first === undefined ? addresses : [first, ...addresses.filter((_, i) => i !== at)];
+  const known = { ...layer, signer: { ...layer.signer, addresses: named } };
+  // The missing CA certificate could not make it the sender's signature.
+  if (layer.problem === 'issuer-unavailable' && bound < 0) return { ...known, problem: 'not-trusted' };
+  if (layer.outcome !== 'valid' || bound >= 0) return known;
+  const isNamedGateway = from !== null && addresses.some((one) => domainOfKeys(one) === domainOf(from));
+  const problem =
+    from === null ? 'from-ambiguous' : isNamedGateway ? 'gateway-not-trusted' : 'address-mismatch';
+  const onBehalf = from !== null && at >= 0;
+  return { ...known, outcome: 'not-verified', problem, ...(onBehalf ? { onBehalf } : {}) };
+}
+
+/** For a signer whose revocation status could not be checked: never valid, and any other problem comes first. */
+export function withoutRevocationCheck(layer: SignedLayer): SignedLayer {
+  if (layer.outcome !== 'not-verified')
+    return { ...layer, outcome: 'not-verified', problem: 'revocation-unknown' };
+  return layer.onBehalf ? markedUnchecked(layer) : layer;
+}
+
+/** For a report that names the signer under another problem than `revocation-unknown`. */
+export const markedUnchecked = (layer: SignedLayer): SignedLayer =>
+  layer.signer ? { ...layer, signer: { ...layer.signer, revocationUnchecked: true } } : layer;
+
+/** `address`: canonical, so that its domain is. */
+export const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
+
+/** The address in Sender; null when there is not exactly one. */
+export function senderOf(header: Header): string | null {
+  const [field, second] = fieldsNamed(header, 'sender');
+  if (field === undefined || second !== undefined) return null;
+  const list = parseAddressList(field.value);
+  return list.ok && list.mailboxes.length === 1 ? (list.mailboxes[0]?.address.text ?? null) : null;
 }

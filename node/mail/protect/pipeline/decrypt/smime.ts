@@ -21,8 +21,13 @@ import { isMessageName } from '../content/protected-part.ts';
 import { keptBody, type LayerEnd, type OpenContext } from './layer.ts';
 import { insideOf, payloadOf, signedPart, unwrapped } from './payload.ts';
 import { announce, certificateForAnswers } from './report-signer.ts';
-import { domainOf, signedBySender, withoutRevocationCheck } from './signer-address.ts';
-import { judgedSigner, timeStampOf } from './signer-validation.ts';
+import {
+  domainOf,
+  judgedSigner,
+  signedBySender,
+  timeStampOf,
+  withoutRevocationCheck,
+} from './signer-validation.ts';
 
 export async function openCms(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
   const cms = (): Iterable<Uint8Array> => decodedBody(mail.octets, mail.entity);

@@ -14,7 +14,7 @@ import { isEncryptedMessage, openAttached } from './attached-message.ts';
 import type { LayerEnd, OpenContext, Opened } from './layer.ts';
 import { openInlinePgp, openPgpEncrypted, openPgpFile, partOf, verifyPgpSigned } from './openpgp.ts';
 import { openParts, textWithTwin } from './protected-parts.ts';
-import { markedUnchecked } from './signer-address.ts';
+import { markedUnchecked } from './signer-validation.ts';
 import { openCms, verifyCmsSigned } from './smime.ts';
 
 /** Triple wrapping is three, a mailing list's signature around it a fourth; more is an attack on our time. */

@@ -1,9 +1,8 @@
 /** The invitations of partners who have to choose a password before they get a PDF. */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { answerableFor } from '#domain/mail/answerable.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
-import type { OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
+import { answerableFor, type OutgoingNotice, type ProtectedMail } from '#domain/mail/stages.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { formatDay } from '#domain/partners/pdf/date-format.ts';
 import { type LinePorts, noticeId } from '../contracts/ports.ts';

@@ -8,10 +8,8 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { withoutCommands } from '#domain/formats/mime/subject.ts';
-import { answerableFor } from '#domain/mail/answerable.ts';
-import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
-import { ownerOf, reportDomain } from '#domain/mail/report-domain.ts';
-import type { OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
+import { buildNotice, mayBeAnswered, ownerOf, reportDomain } from '#domain/mail/notice.ts';
+import { answerableFor, type OutgoingNotice, type ProtectedMail } from '#domain/mail/stages.ts';
 import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
 import { formatDay, formatSenderTime } from '#domain/partners/pdf/date-format.ts';
 import {
@@ -20,7 +18,7 @@ import {
   senderNotice,
 } from '#domain/partners/pdf/sender-notice.ts';
 import { type LinePorts, noticeId } from '../contracts/ports.ts';
-import { type Fate, fatesIn } from '../contracts/recipient-outcomes.ts';
+import { type Fate, fatesIn } from '../contracts/report.ts';
 import type { MailboxPassed, PdfPassed, StampedMail } from '../contracts/rewritten-mail.ts';
 import { takeBackId } from '../plan/recall.ts';
 

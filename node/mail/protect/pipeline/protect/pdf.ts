@@ -6,9 +6,8 @@
 import { type SmallFile, withFiles } from '#domain/formats/mime/attach-files.ts';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { answerableFor } from '#domain/mail/answerable.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
-import type { Version } from '#domain/mail/stages.ts';
+import { answerableFor, type Version } from '#domain/mail/stages.ts';
 import { carrierMail } from '#domain/partners/pdf/carrier-mail.ts';
 import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';

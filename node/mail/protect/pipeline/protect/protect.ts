@@ -5,20 +5,20 @@
  * encrypted after all (a key withdrawn meanwhile) goes back or waits, never out.
  */
 
-import { withAddress } from '#domain/formats/address/with-address.ts';
+import { withAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import { answerableFor } from '#domain/mail/answerable.ts';
 import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
-import type {
-  HeldRecipient,
-  OutgoingMail,
-  PdfWait,
-  PlannedMail,
-  ProtectedMail,
-  ReturnedRecipient,
-  Version,
+import {
+  answerableFor,
+  type HeldRecipient,
+  type OutgoingMail,
+  type PdfWait,
+  type PlannedMail,
+  type ProtectedMail,
+  type ReturnedRecipient,
+  type Version,
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';

@@ -4,15 +4,13 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, withAddress } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
-import { withAddress } from '#domain/formats/address/with-address.ts';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { answerableFor } from '#domain/mail/answerable.ts';
 import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
-import type { OutgoingNotice, Version } from '#domain/mail/stages.ts';
+import { answerableFor, type OutgoingNotice, type Version } from '#domain/mail/stages.ts';
 import { mailContent } from '#domain/partners/pdf/mail-content.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { newMessageNotice } from '#domain/partners/webmail/notices.ts';

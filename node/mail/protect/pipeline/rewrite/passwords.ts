@@ -2,8 +2,7 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { withoutCommands } from '#domain/formats/mime/subject.ts';
-import { answerableFor } from '#domain/mail/answerable.ts';
-import type { PlannedMail } from '#domain/mail/stages.ts';
+import { answerableFor, type PlannedMail } from '#domain/mail/stages.ts';
 import { NO_PDF_COMMANDS, pdfCommandsOf } from '#domain/partners/pdf/subject-commands.ts';
 import type { LinePorts } from '../contracts/ports.ts';
 import type { FactsAnswer } from '../contracts/requests.ts';

@@ -1,5 +1,5 @@
 /** Devices for the tests of the management: a scanner that signs in, and a relay with a certificate. */
-import { deviceSettingsSchema } from '#domain/mail/devices/device-settings.ts';
+import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
 import type { DeviceRow, DevicesService } from '#node/admin/features/mail/devices/devices-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 

@@ -1,7 +1,7 @@
 /** Somebody is found in a list of recipients, however long it is. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { withAddress } from '#domain/formats/address/with-address.ts';
+import { withAddress } from '#domain/formats/address/address.ts';
 
 const addressOf = (n: number): string => `r${n}@example.org`;
 

@@ -1,7 +1,7 @@
 /** Lines that relays break, in mails cut into pieces anywhere. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hasLongLine } from '#domain/formats/mime/long-line.ts';
+import { hasLongLine } from '#domain/formats/mime/findings.ts';
 
 const line = (length: number, end = '\r\n'): string => 'x'.repeat(length) + end;
 const MAILS: readonly [string, boolean][] = [

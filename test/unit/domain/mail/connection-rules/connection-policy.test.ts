@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { compileRules, type Visit } from '#domain/mail/connection-rules/compiled-rules.ts';
 import { type DoorCommand, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
-import { checksOf } from '#domain/mail/connection-rules/dns-checks.ts';
+import { checksOf } from '#domain/mail/connection-rules/receive-limits.ts';
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 
 const visit: Visit = { peer: '192.0.2.7', listener: 'outside', localAddress: '198.51.100.1', localPort: 25 };

@@ -1,8 +1,13 @@
 /** A device that proves who it is: passwords and certificates are renewed without a gap, and its senders are stated. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Device, type DeviceCommand, deviceDecider } from '#domain/mail/devices/device.ts';
-import { type DeviceSettings, deviceSettingsSchema } from '#domain/mail/devices/device-settings.ts';
+import {
+  type Device,
+  type DeviceCommand,
+  type DeviceSettings,
+  deviceDecider,
+  deviceSettingsSchema,
+} from '#domain/mail/devices/device.ts';
 
 const { zero, decide, evolve } = deviceDecider;
 const at = 1_000;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { OutgoingMail } from '#domain/mail/stages.ts';
-import { fatesIn } from '#node/mail/protect/pipeline/contracts/recipient-outcomes.ts';
+import { fatesIn } from '#node/mail/protect/pipeline/contracts/report.ts';
 
 describe('the fate of a recipient', () => {
   it('is the first hold or return, and each copy once, in order', () => {

@@ -4,8 +4,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { BodyReader } from '#node/mail/receive/body-reader.ts';
 import { LineEndRepair, type RepairScope } from '#node/mail/receive/line-end-repair.ts';
-import { chunkTaker, dataTaker, endChunks } from '#node/mail/receive/message-readers.ts';
-import type { MessageSink } from '#node/mail/receive/message-sink.ts';
+import { chunkTaker, dataTaker, endChunks, type MessageSink } from '#node/mail/receive/message-readers.ts';
 
 /** Returns null if the message is rejected. */
 function repaired(

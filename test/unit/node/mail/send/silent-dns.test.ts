@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { routesBy } from '#node/mail/routing/mailer-table.ts';
 import { providersBy } from '#node/mail/send/destinations/throttle.ts';
-import { hostAddresses } from '#node/mail/smtp-client/host-addresses.ts';
+import { hostAddresses } from '#node/mail/smtp-client/dial-host.ts';
 
 describe('the addresses of a host in the mailer table', () => {
   it('are asked for once by all connections, and known from before while DNS is silent', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { logIn } from '#node/mail/smtp-client/auth.ts';
+import { logIn } from '#node/mail/smtp-client/session.ts';
 import { SessionFault } from '#node/mail/smtp-client/session-error.ts';
 
 const credentials = { user: 'tim', password: 'tanstaaftanstaaf' };

@@ -8,7 +8,7 @@ import { octetsOf } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { queueHeader } from '#node/mail/protect/pipeline/enqueue/queue-header.ts';
-import { writeWish } from '#node/mail/protect/quarantine/apply-release-request.ts';
+import { writeWish } from '#node/mail/protect/quarantine/release-watcher.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { heldMails, sealedOf } from '#node/storage/spool/hold-folder.ts';
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { choosePlace } from '#node/mail/protect/workers/worker-placement.ts';
+import { choosePlace } from '#node/mail/protect/workers/worker-pool.ts';
 
 const NOW_MS = 10_000;
 const quick = (small: number, large = 0) => ({ small, large, quickAtMs: NOW_MS - 10 });

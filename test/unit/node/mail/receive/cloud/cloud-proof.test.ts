@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { BlockList } from 'node:net';
 import { describe, it } from 'node:test';
-import { recogniseCloud } from '#node/mail/receive/cloud/cloud-connection.ts';
-import { proveCloudMail } from '#node/mail/receive/cloud/cloud-proof.ts';
+import { proveCloudMail, recogniseCloud } from '#node/mail/receive/cloud/cloud-proof.ts';
 import type { CloudPeer } from '#node/mail/receive/cloud/cloud-servers.ts';
 
 const listOf = (...addresses: string[]): BlockList => {
