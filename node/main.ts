@@ -146,7 +146,7 @@ async function runSupervisor(args: string[]): Promise<void> {
 
 async function main(): Promise<void> {
   const words = process.argv.slice(2);
-  const [word = 'help', ...args] = words;
+  const [word = '--help', ...args] = words;
   let link: SupervisorLink | null = null;
   try {
     const own = asksForHelp(words) ? null : processIn(words);

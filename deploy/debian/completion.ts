@@ -1,6 +1,8 @@
-/** Completion for bash, zsh and fish, made of the table of commands. After an option that takes a value, the shell offers files. */
-import { COMMANDS } from '#node/admin/cli/commands.ts';
-import { COMMON_OPTIONS, COMMON_SWITCHES, OTHER_COMMANDS } from '#node/admin/cli/help.ts';
+/** Completion for bash, zsh and fish, derived from the command declarations. After an option that takes a value, the shell offers files. */
+import { GLOBAL_OPTIONS, optionName, type Parameter } from '#node/admin/cli/core/command.ts';
+import { defaultCommand, loadAllCommands } from '#node/admin/cli/topics.ts';
+
+const COMMANDS = await loadAllCommands();
 
 /** What may follow the one or two words of a command, or no word at all. */
 interface Offer {
@@ -9,28 +11,27 @@ interface Offer {
   readonly switches: Set<string>;
 }
 
-const typed = (option: string): string => (option.length === 1 ? `-${option}` : `--${option}`);
-
 function offers(): Map<string, Offer> {
   const all = new Map<string, Offer>();
   const at = (name: string): Offer => {
     if (!all.has(name)) all.set(name, { words: new Set(), valued: new Set(), switches: new Set(['--help']) });
     return all.get(name)!;
   };
-  const add = (name: string, valued: readonly string[], switches: readonly string[]): void => {
-    const [first, second] = name.split(' ');
-    at('').words.add(first!);
-    if (second) at(first!).words.add(second);
-    for (const option of valued) at(name).valued.add(typed(option));
-    for (const option of switches) at(name).switches.add(typed(option));
-  };
-  for (const { name, options } of OTHER_COMMANDS) add(name, options, []);
-  for (const [name, { usage, options = [], switches = [] }] of Object.entries(COMMANDS)) {
-    add(name, [...options, ...COMMON_OPTIONS], [...switches, ...COMMON_SWITCHES]);
-    const choices = new RegExp(`^${name} \\[?([a-z][a-z-]*(?:\\|[a-z][a-z-]*)+)(?:[ \\]]|$)`).exec(
-      usage,
-    )?.[1];
-    for (const word of choices?.split('|') ?? []) at(name).words.add(word);
+  for (const [name, { args = {}, options, run }] of COMMANDS) {
+    const [topic = '', subcommand] = name.split(' ');
+    at('').words.add(topic);
+    if (subcommand) at(topic).words.add(subcommand);
+    for (const choice of Object.values(args)[0]?.type?.choices ?? []) at(name).words.add(choice);
+    const targets = name === defaultCommand(topic) ? [at(name), at(topic)] : [at(name)];
+    for (const [key, { type, short }] of Object.entries<Parameter>({
+      ...(run && GLOBAL_OPTIONS),
+      ...options,
+    }))
+      for (const { valued, switches } of targets) {
+        const flags = type ? valued : switches;
+        flags.add(`--${optionName(key)}`);
+        if (short) flags.add(`-${short}`);
+      }
   }
   for (const word of ['help', 'version']) at('').words.add(word);
   at('').switches.add('--version');

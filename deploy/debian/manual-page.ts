@@ -1,7 +1,10 @@
-/** `man sealgate`, made of the table of commands. */
-import { COMMANDS } from '#node/admin/cli/commands.ts';
-import { COMMON_HELP, OTHER_COMMANDS } from '#node/admin/cli/help.ts';
+/** `man sealgate`, derived from the command declarations. */
+import { type Command, GLOBAL_OPTIONS } from '#node/admin/cli/core/command.ts';
+import { describeCommand, describeOptions, EXIT_STATUS, usage } from '#node/admin/cli/help.ts';
+import { loadAllCommands, TOPICS } from '#node/admin/cli/topics.ts';
 import type { Source } from './source.ts';
+
+const COMMANDS = await loadAllCommands();
 
 /** In ASCII: `man` reads a page by the locale of its reader. */
 const escaped = (text: string): string =>
@@ -29,21 +32,31 @@ const usageOf = (usage: string): string =>
     )
     .join('');
 
-const entryOf = ({ usage, does }: { usage: string; does: string }): string =>
-  `.TP 4\n${usageOf(usage)}\n${escaped(does.replace(/\s+/g, ' '))}`;
+const entryOf = ([term, text]: readonly [string, string]): string =>
+  `.TP 4\n${usageOf(term)}\n${escaped(text)}`;
+
+function commandEntry([name, command]: readonly [string, Command]): string {
+  const options = describeOptions(command.options).map(entryOf);
+  return [
+    entryOf([usage(name, command), describeCommand(command)]),
+    ...(options.length > 0 ? ['.RS', ...options, '.RE'] : []),
+  ].join('\n');
+}
 
 export function manualPage({ seconds, version }: Pick<Source, 'seconds' | 'version'>): string {
   const day = new Date(seconds * 1000).toISOString().slice(0, 10);
-  const commands = [...OTHER_COMMANDS, ...new Set(Object.values(COMMANDS))];
-  const topics = Map.groupBy(commands, ({ usage }) => usage.split(' ')[0]!);
+  const topics = Map.groupBy(COMMANDS, ([name]) => name.split(' ')[0]!);
   const sections = [...topics.keys()]
     .sort()
-    .map((topic) => `.SS ${escaped(topic)}\n${topics.get(topic)!.map(entryOf).join('\n')}`);
+    .flatMap((topic) => [
+      `.SS ${escaped(`${topic}: ${TOPICS.get(topic)?.summary}`)}`,
+      ...topics.get(topic)!.map(commandEntry),
+    ]);
   return `.TH SEALGATE 1 ${day} "Sealgate ${version}" "Sealgate manual"
 .nh
 .ad l
 .SH NAME
-sealgate \\- e\\-mail encryption gateway
+sealgate \\- email encryption gateway
 .SH SYNOPSIS
 .B sealgate
 .I COMMAND
@@ -60,24 +73,24 @@ The commands work on this machine's gateway; run them as root.
 Start and stop the gateway with
 .BR "systemctl start sealgate" " and " "systemctl stop sealgate" .
 .SH OPTIONS
-${COMMON_HELP.map(entryOf).join('\n')}
+${describeOptions(GLOBAL_OPTIONS).map(entryOf).join('\n')}
 .SH COMMANDS
 ${sections.join('\n')}
 .SH EXIT STATUS
-0 done, 1 refused or something is wrong, 2 wrong use.
+${EXIT_STATUS}.
 .SH ENVIRONMENT
 .TP
 .B SEALGATE_CONFIG
-the file of settings, where
+the settings file, unless
 .B \\-\\-config
-names none
+is given
 .SH FILES
 .TP
 .I /etc/sealgate/sealgate.yaml
 settings of this machine
 .TP
 .I /var/lib/sealgate
-keys, event log, waiting mails
+keys, event log and undelivered messages
 .SH SEE ALSO
 .BR systemctl (1),
 .BR journalctl (1),

@@ -1,9 +1,11 @@
 /** Rule books, connection rules and limits in the file of `sealgate apply`. */
+
 import { z } from 'zod';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import { coverageGaps, gapWords } from '#domain/policy/coverage.ts';
 import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import type {
   ConnectionRulesChangeResult,
@@ -23,7 +25,6 @@ import {
   refuseLoss,
   type Section,
   type Step,
-  StepFailed,
   surplus,
 } from './section.ts';
 
@@ -66,7 +67,7 @@ async function planBook(
     if (!draft) await gateway.change('policy.saveDraft', { organisation, book, version, reason });
     const saved = await stateOf(gateway, organisation);
     if (difference(saved.draft?.book, book).length > 0)
-      throw new StepFailed('Somebody else has changed the draft meanwhile.');
+      throw new CommandFailed('Somebody else has changed the draft meanwhile.');
     await gateway.change('policy.publish', { organisation, version: saved.version, reason });
   };
   return [{ sign: '~', path, lines, run }];
@@ -140,7 +141,7 @@ export const connectionRulesSection: Section = {
     for (const objection of await set('dry run', true)) planning.problem(path, objection);
     const run = async (reason: string): Promise<void> => {
       const [objection] = await set(reason, false);
-      if (objection !== undefined) throw new StepFailed(objection);
+      if (objection !== undefined) throw new CommandFailed(objection);
     };
     return [{ sign: '~', path, lines, run }];
   },

@@ -139,6 +139,3 @@ export function ownDomain(planning: Planning, written: string, path: Path): stri
   planning.problem(path, `${written} is not one of our mail domains: add it under domains`);
   return null;
 }
-
-/** A step finds that it cannot go on; the message is for the operator. */
-export class StepFailed extends Error {}

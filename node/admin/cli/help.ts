@@ -1,51 +1,164 @@
-/** What the table of commands lacks for `sealgate help`, the manual page and the completion of shells. */
+/** Help texts, derived from the declarations of topics and commands. */
+import { FORMER_OPTIONS, RENAMED_COMMANDS } from './aliases.ts';
+import { type Command, GLOBAL_OPTIONS, optionName, type Parameter } from './core/command.ts';
+import { flatten, type Lines } from './core/output.ts';
+import { defaultCommand, loadAllCommands, TOPIC_GROUPS, TOPICS } from './topics.ts';
 
-/** `node/main.ts` starts these itself. */
-export const OTHER_COMMANDS = [
-  { name: 'start', usage: 'start', does: 'runs the gateway', options: ['config', 'data'] },
-  {
-    name: 'run',
-    usage: 'run PROCESS',
-    does: 'runs only one process of the gateway: receive, protect, send, …',
-    options: ['config', 'data'],
-  },
-  {
-    name: 'webmail',
-    usage: 'webmail',
-    does: 'runs a webmail server for partners, on a machine of its own',
-    options: ['config', 'data'],
-  },
-  {
-    name: 'rights',
-    usage: 'rights',
-    does: 'gives the files of the Debian package their owners and ACLs, as root; each start of the service does it',
-    options: [],
-  },
-  {
-    name: 'network serve',
-    usage: 'network serve --root / --socket PATH',
-    does: 'runs the part that changes the network of an appliance, as root',
-    options: ['root', 'socket'],
-  },
-];
+const WIDTH = 100;
+const TERM_WIDTH_MAX = 32; // A longer term gets a line of its own.
+export const EXIT_STATUS = '0 on success, 1 if the command failed or found a problem, 2 on a usage error';
 
-/** Of every command in the table. */
-export const COMMON_OPTIONS = ['config', 'data', 'operator', 'operator-password-file', 'operator-code', 'at'];
-export const COMMON_SWITCHES = ['json'];
+const join = (...lines: Lines[]): string => flatten(lines).join('\n');
 
-export const COMMON_HELP = [
-  { usage: '--data FOLDER', does: 'where the gateway keeps its data' },
-  {
-    usage: '--config FILE',
-    does: 'its settings (default: SEALGATE_CONFIG, or sealgate.yaml in this folder)',
-  },
-  { usage: '--json', does: 'the answer for programs' },
-  {
-    usage: '--at TIME|POSITION',
-    does: 'lists and settings as they were then; refused by commands that cannot tell',
-  },
-  {
-    usage: '--operator NAME --operator-password-file FILE [--operator-code CODE]',
-    does: 'acts as this operator, where two persons have to agree',
-  },
-];
+const withValue = (name: string, { type }: Parameter): string =>
+  type ? `${name} ${type.placeholder}` : name;
+
+/** `formerOptions` adds the former spellings as alternatives. */
+export function usage(
+  name: string,
+  { args = {}, options = {}, either = [] }: Command,
+  formerOptions: Readonly<Record<string, string>> = {},
+): string {
+  const terms = [
+    ...Object.entries(args).map(([key, parameter]) => ({
+      key,
+      parameter,
+      term: `${parameter.type?.placeholder}${parameter.isVariadic ? '…' : ''}`,
+    })),
+    ...Object.entries(options).map(([key, parameter]) => {
+      const former = formerOptions[optionName(key)];
+      const spellings = flatten([
+        parameter.short && `-${parameter.short}`,
+        former && `--${former}`,
+        `--${optionName(key)}`,
+      ]);
+      return {
+        key,
+        parameter,
+        term: spellings.map((spelling) => withValue(spelling, parameter)).join(' | '),
+      };
+    }),
+  ];
+  const alternatives = terms.filter(({ key }) => either.includes(key));
+  const words = terms.flatMap(({ key, parameter, term }) => {
+    if (key === alternatives[0]?.key) return `(${alternatives.map((one) => one.term).join(' | ')})`;
+    if (either.includes(key)) return [];
+    return parameter.isRequired ? term : `[${term}]`;
+  });
+  return [name, ...words].join(' ');
+}
+
+/** Each option as it is typed, with its description. */
+export const describeOptions = (options: Readonly<Record<string, Parameter>> = {}): [string, string][] =>
+  Object.entries(options).map(([key, option]) => [
+    withValue(`${option.short ? `-${option.short}, ` : ''}--${optionName(key)}`, option),
+    option.description,
+  ]);
+
+export const describeCommand = ({ summary, details, supportsAt }: Command): string =>
+  flatten([`${summary}.`, details, supportsAt && 'Supports --at.']).join(' ');
+
+/** Breaks at spaces, but not between an option and its value. */
+function wrap(text: string, margin = 0): string {
+  const lines = [''];
+  for (const word of text.split(/(?<![[(]--[a-z-]+) /)) {
+    const line = lines.pop() ?? '';
+    if (line !== '' && margin + line.length + word.length >= WIDTH) lines.push(line, word);
+    else lines.push(line === '' ? word : `${line} ${word}`);
+  }
+  return lines.join(`\n${' '.repeat(margin)}`);
+}
+
+function section(title: string, rows: readonly (readonly [string, string])[]): Lines {
+  const width = Math.max(
+    0,
+    ...rows.map(([term]) => term.length).filter((length) => length <= TERM_WIDTH_MAX),
+  );
+  const lines = rows.map(
+    ([term, text]) =>
+      `  ${term.length > width ? `${term}\n  ${' '.repeat(width)}` : term.padEnd(width)}  ${wrap(text, width + 4)}`,
+  );
+  return rows.length > 0 && ['', `${title}:`, lines];
+}
+
+/** `sealgate --help`: every topic on one screen. */
+export function overviewHelp(): string {
+  const nameWidth = Math.max(...[...TOPICS.keys()].map((name) => name.length));
+  const groups = Object.entries(TOPIC_GROUPS).map(([title, topics]) => {
+    const cells = Object.entries(topics).map(([name, { summary }]) =>
+      `  ${name.padEnd(nameWidth)} ${summary}`.padEnd(WIDTH / 2),
+    );
+    return [`${title}:`, cells.map((cell, i) => i % 2 === 0 && `${cell}${cells[i + 1] ?? ''}`.trimEnd())];
+  });
+  return join(
+    'Usage: sealgate TOPIC [COMMAND] [OPTIONS]',
+    '',
+    groups,
+    '',
+    'Run "sealgate TOPIC --help" for the commands of a topic, or "sealgate help" to list them all.',
+    'Common options: --config FILE, --data DIR, --json. "sealgate --version" prints the version.',
+  );
+}
+
+const example = (topic: string): Lines => ['', 'Example:', `  sealgate ${TOPICS.get(topic)?.example}`];
+
+export function commandHelp(name: string, command: Command): string {
+  const [topic = ''] = name.split(' ');
+  return join(
+    `Usage: ${wrap(`sealgate ${usage(name, command)}`, 'Usage: '.length)}`,
+    '',
+    wrap(describeCommand(command)),
+    section('Options', describeOptions(command.options)),
+    command.run && section('Global options', describeOptions(globalOptions(command))),
+    `${TOPICS.get(topic)?.example} `.startsWith(`${name} `) && example(topic),
+  );
+}
+
+/** The global options that apply to a command, except those that it declares itself. */
+const globalOptions = ({ options = {}, supportsAt }: Command): Record<string, Parameter> =>
+  Object.fromEntries(
+    Object.entries(GLOBAL_OPTIONS).filter(([key]) => !(key in options) && (key !== 'at' || supportsAt)),
+  );
+
+export function topicHelp(topic: string, commands: ReadonlyMap<string, Command>): string {
+  const name = defaultCommand(topic);
+  const fallback = commands.get(name);
+  if (fallback && commands.size === 1) return commandHelp(name, fallback);
+  const rows = [...commands].map(([key, { args, summary }]): [string, string] => [
+    usage(key.slice(topic.length + 1) || '(none)', { summary, args }),
+    key === name && key !== topic ? `${summary} (default)` : summary,
+  ]);
+  return join(
+    `Usage: sealgate ${topic} ${fallback ? '[COMMAND]' : 'COMMAND'} [OPTIONS]`,
+    '',
+    TOPICS.get(topic)?.summary,
+    section('Commands', rows),
+    section(`Options of "sealgate ${name}"`, describeOptions(fallback?.options)),
+    example(topic),
+    '',
+    `Run "sealgate ${topic} COMMAND --help" for the options of a command.`,
+  );
+}
+
+/** `sealgate help`: every command under every name that it has. Scripts parse this format, so keep it stable. */
+export async function fullListing(): Promise<string> {
+  const commands = await loadAllCommands();
+  const entry = (name: string, current: string, text: string): Lines => [
+    `sealgate ${usage(name, commands.get(current) as Command, FORMER_OPTIONS[current])}`,
+    `    ${text}`,
+  ];
+  return join(
+    [...commands].map(([name, command]) => {
+      const [topic = ''] = name.split(' ');
+      return [
+        entry(name, name, describeCommand(command)),
+        name !== topic && name === defaultCommand(topic) && entry(topic, name, `Short for: sealgate ${name}`),
+      ];
+    }),
+    [...RENAMED_COMMANDS].map(([former, name]) => entry(former, name, `Former name of: sealgate ${name}`)),
+    'sealgate --version',
+    '',
+    'With every command:',
+    describeOptions(GLOBAL_OPTIONS).map(([term, text]) => `  ${term}\n    ${text}`),
+  );
+}

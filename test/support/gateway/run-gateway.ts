@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { type AdminClient, adminClient } from '#node/admin/cli/admin-client.ts';
+import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { freePort } from '../free-port.ts';
 import { PROGRAM } from '../program.ts';

@@ -10,7 +10,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { adminClient } from '#node/admin/cli/admin-client.ts';
+import { adminClient } from '#node/admin/client/admin-client.ts';
 import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { runTryOut } from '../../support/e2e/try-out-gateway.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import type { PublicKey } from 'openpgp';
-import type { AdminClient } from '#node/admin/cli/admin-client.ts';
+import type { AdminClient } from '#node/admin/client/admin-client.ts';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import type { TryOut } from '../../support/e2e/try-out-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';

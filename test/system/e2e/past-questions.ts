@@ -1,7 +1,7 @@
 /** For the test of time travel: a question for each procedure that answers for the past, and the answers at one position. */
 import assert from 'node:assert/strict';
 import { NOTICE_KINDS } from '#domain/partners/notices/notice-template.ts';
-import type { AdminClient } from '#node/admin/cli/admin-client.ts';
+import type { AdminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import { AS_IT_WAS } from '../../support/node/admin/server/declared-procedures.ts';

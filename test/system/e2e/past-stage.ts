@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { generateKey } from 'openpgp';
-import { type AdminClient, adminClient } from '#node/admin/cli/admin-client.ts';
+import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';

@@ -10,8 +10,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { adminClient } from '#node/admin/cli/admin-client.ts';
-import { COMMANDS_AT } from '#node/admin/cli/past-moment.ts';
+import { optionName } from '#node/admin/cli/core/command.ts';
+import { loadAllCommands } from '#node/admin/cli/topics.ts';
+import { adminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { Difference } from '#node/admin/features/audit/log/past-types.ts';
 import { good, json } from '../../support/node/admin/cli/cli-run.ts';
@@ -67,10 +68,20 @@ describe('a past moment, by API and command line', () => {
 
   it('is shown by every command that takes --at', async () => {
     const { then } = stage;
-    for (const name of COMMANDS_AT) {
-      const { code, err } = await run(...name.split(' '), '--at', then.position);
-      assert.match(err, /^As it was at /, name);
-      assert.notEqual(code, 1, `${name}: ${err}`); // 2: it needs more words.
+    const commands = [...(await loadAllCommands())].filter(([, { supportsAt }]) => supportsAt);
+    assert.ok(commands.length > 50);
+    for (const [name, { args = {}, options = {} }] of commands) {
+      const samples = [
+        ...Object.values(args).flatMap(({ isRequired, type }) =>
+          isRequired ? [type?.choices?.[0] ?? 'none@example.org'] : [],
+        ),
+        ...Object.entries(options).flatMap(([key, { isRequired }]) =>
+          isRequired ? [`--${optionName(key)}`, '/dev/null'] : [],
+        ),
+      ];
+      const { code, err } = await run(...name.split(' '), ...samples, '--at', then.position);
+      assert.match(err, /^As of /, name);
+      if (samples.length === 0) assert.equal(code, 0, `${name}: ${err}`);
     }
     assert.match(await good(run('operators')), /otto/);
     assert.doesNotMatch(await good(run('operators', '--at', then.position)), /otto/);

@@ -7,8 +7,9 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { type ReadyBook, readyBook } from '#domain/policy/ready-books.ts';
-import { type AdminClient, adminClient } from '#node/admin/cli/admin-client.ts';
-import { ended } from '#node/admin/cli/settings-commands.ts';
+import { awaitRestart } from '#node/admin/cli/commands/config.ts';
+import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
+import { createApi } from '#node/admin/client/api.ts';
 import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { SettingsOutcome, SettingsState } from '#node/admin/features/system/settings/settings-types.ts';
@@ -169,7 +170,10 @@ describe('the first run of a try-out that stays one', () => {
 describe('changing the settings of a running gateway', () => {
   const set = async (keeper: string, name: string, value: unknown, more = {}): Promise<SettingsOutcome> => {
     const entries = [{ name, value: JSON.stringify(value) }];
-    return ended(admin, await admin.change(`settings.change${keeper}`, { entries, reason: 'test', ...more }));
+    return awaitRestart(
+      createApi(admin),
+      await admin.change(`settings.change${keeper}`, { entries, reason: 'test', ...more }),
+    );
   };
   const inside = (port: number, more = {}) => [{ name: 'inside', port, zone: 'inside', ...more }];
 

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type AdminClient, adminClient, type CommandFailed } from '#node/admin/cli/admin-client.ts';
+import { type AdminClient, adminClient, type CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import type { MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { SMTPServer } from 'smtp-server';
-import { adminClient } from '#node/admin/cli/admin-client.ts';
+import { adminClient } from '#node/admin/client/admin-client.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';

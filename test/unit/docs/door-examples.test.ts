@@ -1,16 +1,15 @@
 /** The page about mail flow is right about connections: `sealgate door explain` says what stands behind each example. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { parseArgs } from 'node:util';
 import { doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
 import { DISPENSABLE, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
-import type { CommandContext } from '#node/admin/cli/command.ts';
-import { doorExplain } from '#node/admin/cli/door-commands.ts';
 import { connectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { ConnectionQuery } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
+import { runWith } from '../../support/node/admin/cli/run-with.ts';
 
 const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
 const section = page.slice(page.indexOf('## Who may connect'), page.indexOf('## What counts as inside'));
@@ -26,18 +25,8 @@ const port = connectionRulesService({
 } as unknown as ServiceDeps);
 
 async function explain(source: string, words: string): Promise<string> {
-  const names = [
-    ...(doorExplain.options ?? []).map((name) => [name, { type: 'string' }]),
-    ['tls', { type: 'boolean' }],
-  ];
-  const { values } = parseArgs({ args: words.split(' '), options: Object.fromEntries(names) });
-  let told = '';
-  const admin = { change: (_: string, question: ConnectionQuery) => port.explain({ ...question, source }) };
-  const print = (_: unknown, lines: readonly string[]): void => {
-    told = lines.join('\n');
-  };
-  await doorExplain.run({ admin, options: values, print, words: [] } as unknown as CommandContext);
-  return told;
+  const respond = (_: string, question: ConnectionQuery) => port.explain({ ...question, source });
+  return (await runWith(respond, 'connection-rules', 'explain', ...words.split(' '))).text;
 }
 
 describe('docs/guides/mail-flow.md, connections', () => {

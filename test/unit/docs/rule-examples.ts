@@ -2,15 +2,14 @@
  * The examples in docs/guides/rules.md: a mail in the words of `sealgate policy explain`, and what becomes of it. They are decided as
  * that command decides them: by the mail line's own stages.
  */
-import { parseArgs } from 'node:util';
+
 import { CONDITION_KINDS, type Condition } from '#domain/policy/condition.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
-import type { CommandContext } from '#node/admin/cli/command.ts';
-import { policyExplain } from '#node/admin/cli/explain-command.ts';
 import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { Ask, FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { runWith } from '../../support/node/admin/cli/run-with.ts';
 import { factsAbout } from '../../support/node/mail/protect/known-people.ts';
 
 interface Example {
@@ -69,36 +68,17 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
   const read = readRuleBook({ version: 1, ...book });
   if ('problems' in read) throw new Error(JSON.stringify(read.problems));
   const tried = { owner: null, book: read.book };
-  const options = optionsOf(words);
   let decisions: readonly DryRunDecision[] = [];
-  const admin = {
-    async change(_procedure: string, { mail }: { mail: DryRunMail }) {
-      const end = await dryRunMessage({ mail, tried, hostname: 'gateway', atMs: Date.now() }, ask);
-      if (end.kind !== 'decided') throw new Error(JSON.stringify(end));
-      decisions = end.recipients.map(({ decision: told }) => told);
-      return decisions;
-    },
-  };
-  let told = '';
-  const print: CommandContext['print'] = (_value, lines) => {
-    told = lines.join('\n');
-  };
-  await policyExplain.run({ admin, options, print, words: [] } as unknown as CommandContext);
-  return { rule: decisions[0]?.rule ?? null, told };
-}
-
-function optionsOf(words: string): CommandContext['options'] {
+  async function respond(_procedure: string, { mail }: { mail: DryRunMail }) {
+    const end = await dryRunMessage({ mail, tried, hostname: 'gateway', atMs: Date.now() }, ask);
+    if (end.kind !== 'decided') throw new Error(JSON.stringify(end));
+    decisions = end.recipients.map(({ decision: told }) => told);
+    return decisions;
+  }
   const args = [...words.matchAll(/"([^"]*)"|\S+/g)].map(([all, quoted]) => quoted ?? all);
-  const options = Object.fromEntries([
-    ...(policyExplain.options ?? []).map((name) => [name, { type: 'string' as const }]),
-    ...(policyExplain.switches ?? []).map((name) => [name, { type: 'boolean' as const }]),
-  ]);
-  const { values } = parseArgs({ args, options });
-  return {
-    sender: 'alice@example.org',
-    recipient: 'bob@partner.example',
-    ...values,
-  } as CommandContext['options'];
+  const defaults = ['--sender', 'alice@example.org', '--recipient', 'bob@partner.example'];
+  const { text: told } = await runWith(respond, 'policy', 'explain', ...defaults, ...args);
+  return { rule: decisions[0]?.rule ?? null, told };
 }
 
 /** Nobody else is asked: no key servers are set. */

@@ -4,7 +4,7 @@
  *
  * A server belongs to one gateway or cluster. When that one adds it anew, its old certificate counts no more. Another one is let in
  * with a token that was made for it.
- * The open token is a file of its own, since a command makes one while the server runs (node/admin/cli/webmail-token.ts).
+ * The open token is a file of its own, since a command makes one while the server runs (node/admin/cli/commands/webmail.ts).
  */
 import { createHash, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';

@@ -4,7 +4,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { COMMANDS } from '#node/admin/cli/commands.ts';
+import { optionName } from '#node/admin/cli/core/command.ts';
+import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { bashCompletion } from '../../../../deploy/debian/completion.ts';
 import { shippedDocs } from '../../../../deploy/debian/documentation.ts';
 import { putProvenance } from '../../../../deploy/debian/provenance.ts';
@@ -24,13 +25,13 @@ describe('completion in bash', () => {
       .map((said) => said.split(' ').filter(Boolean));
   }
 
-  it('offers the words and options of every command', () => {
-    const commands = Object.entries(COMMANDS);
+  it('offers the words and options of every command', async () => {
+    const commands = [...(await loadAllCommands())];
     const answers = offered(...commands.flatMap(([name]) => [name, `${name} -`]));
-    for (const [index, [name, { options = [], switches = [] }]] of commands.entries()) {
+    for (const [index, [name, { options = {}, run }]] of commands.entries()) {
       assert.ok(answers[2 * index]!.includes(name.split(' ').at(-1)!), name);
       const flags = answers[2 * index + 1]!.map((flag) => flag.replace(/^-+/, ''));
-      for (const option of [...options, ...switches, 'json'])
+      for (const option of [...Object.keys(options).map(optionName), ...(run ? ['json'] : [])])
         assert.ok(flags.includes(option), `${name} ${option}`);
     }
   });
@@ -38,7 +39,7 @@ describe('completion in bash', () => {
   it('offers choices, and leaves values and free words to the shell', () => {
     assert.deepEqual(
       offered('sta', 'audit history ke', 'apply -f ', 'domains add x --j', 'domains add ', 'nonsense '),
-      [['start', 'status'], ['key'], [], ['--json'], [], []],
+      [['start', 'stats', 'status'], ['key'], [], ['--json'], [], []],
     );
   });
 });

@@ -32,7 +32,7 @@ describe('a join', () => {
         sealgate('SG1.none\n', who, 'join', address),
       ])
         assert.deepEqual([end.status, end.stderr], [1, asBefore.stderr]);
-      assert.match(sealgate('', who, 'join', address).stderr, /a token are needed/);
+      assert.match(sealgate('', who, 'join', address).stderr, /a token is required/);
     });
   }
 });

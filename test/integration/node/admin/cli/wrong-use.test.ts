@@ -5,7 +5,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { noGateway } from '#node/admin/cli/admin-client.ts';
+import { noGateway } from '#node/admin/client/admin-client.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { cli } from '../../../../support/node/admin/cli/cli-run.ts';
 import { PROGRAM } from '../../../../support/program.ts';
@@ -18,46 +18,49 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('wrong use ends with 2 and says what is right', () => {
   for (const [words, text] of [
-    [['no-such-word'], /no such command/],
-    [['queue', 'eat'], /eat: not understood/],
-    [['queue', 'retry', 'one', 'two'], /two: not understood/],
+    [['no-such-word'], /unknown command 'no-such-word'/],
+    [['queue', 'eat'], /unknown command 'eat'/],
+    [['queue', 'retry', 'one', 'two'], /unexpected argument 'two'/],
     [['status', '--no-such-option'], /no-such-option[\s\S]*sealgate status/],
-    [['queue', 'resume'], /an id is needed[\s\S]*sealgate queue resume ID/],
-    [['queue', 'retry'], /an id is needed[\s\S]*sealgate queue retry ID/],
-    [['queue', 'delete', 'x'], /--reason is needed/],
-    [['queue', 'release'], /held mail is needed/],
-    [['queue', 'drop', 'x'], /--reason is needed/],
-    [['certs', 'show'], /an id is needed/],
-    [['certs', 'import'], /a file is needed/],
-    [['certs', 'export', 'x'], /--out is needed/],
-    [['certs', 'export', 'x', '--out', '/no-such-folder/x.pem'], /there is no folder \/no-such-folder/],
-    [['certs', 'trust', 'x'], /--reason is needed/],
-    [['certs', 'crl'], /--out is needed/],
-    [['keys', 'create'], /an address or a domain is needed/],
-    [['policy', 'draft'], /a file is needed/],
-    [['policy', 'publish'], /--reason is needed/],
-    [['policy', 'explain', '--recipient', 'bob@partner.example'], /--sender is needed/],
-    [['policy', 'explain', '--mail', 'x.eml', '--subject', 'x'], /--subject: with --mail the file says it/],
+    [['queue', 'resume'], /ID or --domain is required[\s\S]*sealgate queue resume \(ID/],
+    [['queue', 'retry'], /ID or --domain is required[\s\S]*sealgate queue retry \(ID/],
+    [['queue', 'delete', 'x'], /--reason is required/],
+    [['queue', 'release'], /ID is required/],
+    [['queue', 'drop', 'x'], /--reason is required/],
+    [['certs', 'show'], /ID is required/],
+    [['certs', 'import'], /FILE is required/],
+    [['certs', 'export', 'x'], /--out is required/],
+    [['certs', 'export', 'x', '--out', '/no-such-folder/x.pem'], /no such directory: \/no-such-folder/],
+    [['certs', 'trust', 'x'], /--reason is required/],
+    [['certs', 'crl'], /--out is required/],
+    [['keys', 'create'], /ADDRESS\|DOMAIN is required/],
+    [['policy', 'draft'], /FILE is required/],
+    [['policy', 'publish'], /--reason is required/],
+    [['policy', 'explain', '--recipient', 'bob@partner.example'], /--sender is required/],
+    [
+      ['policy', 'explain', '--mail', 'x.eml', '--subject', 'x'],
+      /--subject cannot be combined with --message/,
+    ],
     [
       ['webmail', 'accunts'],
-      /sealgate webmail accunts: there is no such command\. See: sealgate webmail --help/,
+      /sealgate webmail: unknown command 'accunts'\n\(Did you mean accounts\?\)\nSee: sealgate webmail --help/,
     ],
-    [['webmail', 'accounts', '--state', 'new'], /--state is one of invited, waiting, in-use, closed/],
-    [['webmail', 'history'], /the address of the partner is needed/],
-    [['webmail', 'reset-password', 'x@partner.example'], /--reason is needed/],
-    [['webmail', 'close', 'x@partner.example'], /--reason is needed/],
-    [['webmail', 'recall', 'gw.1.a', '--reason', 'x'], /the id of a mail and the address of the partner/],
-    [['webmail', 'add', 'dmz'], /a name and the token are needed/],
-    [['webmail', 'remove'], /the name of a webmail server is needed/],
-    [['audit', 'export'], /a file is needed/],
-    [['audit', 'verify'], /a file is needed/],
-    [['audit', 'diff'], /--from is needed/],
+    [['webmail', 'accounts', '--state', 'new'], /--state must be one of invited, waiting, in-use, closed/],
+    [['webmail', 'history'], /ADDRESS is required/],
+    [['webmail', 'reset-password', 'x@partner.example'], /--reason is required/],
+    [['webmail', 'close', 'x@partner.example'], /--reason is required/],
+    [['webmail', 'recall', 'gw.1.a', '--reason', 'x'], /ADDRESS is required/],
+    [['webmail', 'add', 'dmz'], /TOKEN is required/],
+    [['webmail', 'remove'], /NAME is required/],
+    [['audit', 'export'], /FILE is required/],
+    [['audit', 'verify'], /FILE is required/],
+    [['audit', 'diff'], /--from is required/],
     [['audit', 'state', '--at', 'yesterday'], /neither a position nor a time/],
     [['audit', 'state', '--at', '2026-13-40'], /neither a position nor a time/],
     [['audit', 'diff', '--from', '2026-11-23', '--to', '2026-11-22'], /--to is before --from/],
-    [['domains', 'add'], /a mail domain is needed/],
-    [['people', 'enroll', 'alice@example.org'], /--name is needed/],
-    [['operators', 'add', 'otto', '--name', 'Otto'], /--roles is needed/],
+    [['domains', 'add'], /DOMAIN is required/],
+    [['people', 'enroll', 'alice@example.org'], /--name is required/],
+    [['operators', 'add', 'otto', '--name', 'Otto'], /--roles is required/],
   ] as const) {
     it(words.join(' '), async () => {
       const end = await cli('--data', folder)(...words);
@@ -77,7 +80,7 @@ describe('a choice between words', () => {
     ]) {
       const end = await cli('--data', folder)(...words);
       assert.equal(end.code, 1, words.join(' '));
-      assert.match(end.err, /No gateway answers/);
+      assert.match(end.err, /No gateway is responding/);
     }
   });
 });
@@ -89,7 +92,7 @@ describe('a text file in a code page', () => {
     for (const words of [
       ['policy', 'draft', file],
       ['pdf', 'set-template', file, '--domain', 'example.org'],
-      ['pdf', 'set-policy', file],
+      ['pdf', 'set-policy', file, '--reason', 'test'],
     ]) {
       const end = await cli('--data', folder)(...words);
       assert.equal(end.code, 1, words.join(' '));
@@ -99,7 +102,7 @@ describe('a text file in a code page', () => {
   it('is taken when only a comment loses letters by it', async () => {
     const file = join(folder, 'comment.yaml');
     writeFileSync(file, Buffer.from('# Gehälter\na: 1\n', 'latin1'));
-    assert.match((await cli('--data', folder)('policy', 'draft', file)).err, /No gateway answers/);
+    assert.match((await cli('--data', folder)('policy', 'draft', file)).err, /No gateway is responding/);
   });
 });
 
@@ -108,7 +111,7 @@ describe('without a running gateway', () => {
     for (const words of [['status'], ['queue'], ['trace'], ['certs'], ['audit'], ['people'], ['operators']]) {
       const end = await cli('--data', folder)(...words);
       assert.equal(end.code, 1, words.join(' '));
-      assert.match(end.err, /No gateway answers in .*sealgate-cli-/);
+      assert.match(end.err, /No gateway is responding in .*sealgate-cli-/);
     }
   });
   it("says so when the gateway is another user's", {
@@ -116,7 +119,7 @@ describe('without a running gateway', () => {
   }, () => {
     process.seteuid?.('nobody');
     try {
-      assert.match(noGateway(layoutOf(folder)).message, /This user may not open .*sudo sealgate/);
+      assert.match(noGateway(layoutOf(folder)).message, /Permission denied: .*sudo sealgate/);
     } finally {
       process.seteuid?.(0);
     }
@@ -130,7 +133,7 @@ describe('without a running gateway', () => {
     ]) {
       const end = await cli('--data', folder)(...words);
       assert.equal(end.code, 1, `${words.join(' ')}: ${end.err}`);
-      assert.match(end.err, /No gateway answers/);
+      assert.match(end.err, /No gateway is responding/);
     }
   });
   it('so do those that ask the ledger', async () => {
@@ -141,13 +144,13 @@ describe('without a running gateway', () => {
     ]) {
       const end = await cli('--data', folder)(...words);
       assert.equal(end.code, 1, words.join(' '));
-      assert.match(end.err, /No gateway answers/);
+      assert.match(end.err, /No gateway is responding/);
     }
   });
   it('a file that is not there ends with 1', async () => {
     const end = await cli('--data', folder)('audit', 'verify', join(folder, 'none'));
     assert.equal(end.code, 1);
-    assert.match(end.err, /none: there is no such file or folder/);
+    assert.match(end.err, /none: no such file or directory/);
   });
 });
 
@@ -157,11 +160,11 @@ describe('the program', () => {
     for (const [words, expected, other] of [
       [
         ['webmail', '--help'],
-        /^sealgate webmail\n {4}runs .*\n(?:.*\n)*sealgate webmail accounts/,
+        /^Usage: sealgate webmail .*Run a webmail server.*\n {2}accounts/s,
         /sealgate pdf/,
       ],
-      [['webmail', 'close', '--help'], /^sealgate webmail close PARTNER/, /webmail accounts/],
-      [['start', '-h'], /^sealgate start/, /sealgate run/],
+      [['webmail', 'close', '--help'], /^Usage: sealgate webmail close ADDRESS/, /webmail accounts/],
+      [['start', '-h'], /^Usage: sealgate start/, /sealgate run/],
     ] as const) {
       const end = run(...words);
       assert.equal(end.status, 0, end.stderr);

@@ -20,7 +20,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { asOwnerOf, refuseForeignProgram } from '#node/admin/cli/guard-root.ts';
+import { asOwnerOf, refuseForeignProgram } from '#node/admin/cli/core/guard-root.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import { PROCESS_NAMES, permissionsOf } from '#node/host/supervisor/process-table.ts';
 import type { Users } from '#node/host/systemd/acl-text.ts';

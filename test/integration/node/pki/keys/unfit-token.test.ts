@@ -6,7 +6,7 @@ import { after, afterEach, describe, it } from 'node:test';
 import pino from 'pino';
 import pkcs11 from 'pkcs11js';
 import { KEY_HOME_STREAM, keyHomeDecider, missingForTokens } from '#domain/cluster/key-home.ts';
-import { missingLines } from '#node/admin/cli/key-home-commands.ts';
+import { missingSteps } from '#node/admin/cli/commands/master-key.ts';
 import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
@@ -50,7 +50,7 @@ describe('a token that ignores the guard of a key', () => {
     await tell(ledger);
     const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };
     const status = await masterKeyService({ ledger, cluster } as never).status();
-    assert.match(missingLines(status).join(), /CKA_WRAP_WITH_TRUSTED/);
+    assert.match(missingSteps(status).join(), /CKA_WRAP_WITH_TRUSTED/);
     assert.equal(status.missing[0]?.givesKeyAway, true);
     assert.match(JSON.stringify(await begin(ledger)), /not-ready/);
   });

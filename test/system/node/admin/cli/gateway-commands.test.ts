@@ -9,7 +9,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { adminClient } from '#node/admin/cli/admin-client.ts';
+import { adminClient } from '#node/admin/client/admin-client.ts';
 import type { MailRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type {

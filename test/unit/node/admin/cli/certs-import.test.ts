@@ -1,12 +1,12 @@
 /** `sealgate certs import`: several files go on after a bad one, and a password file is read as it was saved. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type AdminClient, CommandFailed } from '#node/admin/cli/admin-client.ts';
-import { certsImport } from '#node/admin/cli/certs-import.ts';
-import type { CommandContext } from '#node/admin/cli/command.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 
 const PASSWORD = 'Grüße 2026!';
 let folder: string;
@@ -26,26 +26,18 @@ interface Call {
 }
 
 /** A gateway whose files open under PASSWORD, but for `broken.pem`. */
-async function run(words: readonly string[], options: CommandContext['options'] = {}) {
+async function run(words: readonly string[]) {
   const calls: string[] = [];
-  const printed: string[] = [];
-  const admin: AdminClient = {
-    query: () => Promise.reject(new Error('not asked')),
-    async change<T>(procedure: string, input: unknown): Promise<T> {
-      const { fileName, password } = input as Call;
-      calls.push(`${procedure} ${fileName}`);
-      if (fileName === 'broken.pem')
-        throw new CommandFailed('Nothing in this file could be read.', 'malformed');
-      if (fileName.endsWith('.p12') && password !== PASSWORD) {
-        throw new CommandFailed('The password does not open this file.', 'wrong-password');
-      }
-      const entry = { what: 'certificate', name: fileName, outcome: 'imported', note: '', id: null };
-      return { entries: [entry] } as T;
-    },
-  };
-  const print = (_: unknown, lines: readonly string[]): void => void printed.push(...lines);
-  const context = { admin, words, options, print } as unknown as CommandContext;
-  return { good: await certsImport.run(context), calls, text: printed.join('\n') };
+  function respond(procedure: string, { fileName, password }: Call) {
+    calls.push(`${procedure} ${fileName}`);
+    if (fileName === 'broken.pem')
+      throw new CommandFailed('Nothing in this file could be read.', 'malformed');
+    if (fileName.endsWith('.p12') && password !== PASSWORD)
+      throw new CommandFailed('The password does not open this file.', 'wrong-password');
+    return { entries: [{ what: 'certificate', name: fileName, outcome: 'imported', note: '', id: null }] };
+  }
+  const { isOk, text } = await runWith(respond, 'certs', 'import', ...words);
+  return { good: isOk, calls, text };
 }
 
 describe('an import of several files', () => {
@@ -64,7 +56,7 @@ describe('an import of several files', () => {
   });
 
   it('only looks when it is told to', async () => {
-    const { calls } = await run([file('a.pem', 'a')], { look: true });
+    const { calls } = await run([file('a.pem', 'a'), '--dry-run']);
     assert.deepEqual(calls, ['certificates.look a.pem']);
   });
 });
@@ -78,13 +70,13 @@ describe('the password of a file', () => {
   };
   for (const [how, octets] of Object.entries(saved)) {
     it(`is read when it was saved ${how}`, async () => {
-      const options = { 'password-file': file('password.txt', octets) };
-      assert.equal((await run([file('hans.p12', 'x')], options)).good, true);
+      const options = ['--password-file', file('password.txt', octets)];
+      assert.equal((await run([file('hans.p12', 'x'), ...options])).good, true);
     });
   }
 
   it('that is wrong is told, whatever it was saved as', async () => {
-    const options = { 'password-file': file('password.txt', Buffer.from('falsch für ihn', 'latin1')) };
-    await assert.rejects(run([file('hans.p12', 'x')], options), /password does not open/);
+    const options = ['--password-file', file('password.txt', Buffer.from('falsch für ihn', 'latin1'))];
+    await assert.rejects(run([file('hans.p12', 'x'), ...options]), /password does not open/);
   });
 });

@@ -1,13 +1,13 @@
 /** The exit code of `sealgate cluster`. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { clusterStatus } from '#node/admin/cli/cluster-commands.ts';
+import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 import { pairWithWitness } from '../../../../support/node/admin/server/demo-cluster.ts';
-import { printedBy } from './printed-by.ts';
 
-function statusWith(alive: boolean | null): ReturnType<typeof printedBy> {
+function statusWith(alive: boolean | null): ReturnType<typeof runWith> {
   const members = pairWithWitness.members.map((member) => (member.isSelf ? member : { ...member, alive }));
-  return printedBy(clusterStatus, { 'cluster.status': { ...pairWithWitness, members, warnings: [] } });
+  return runWith(() => ({ ...pairWithWitness, members, warnings: [] }), 'cluster');
 }
 
 it('fails when a member is down', async () => {

@@ -1,11 +1,9 @@
-/** `sealgate directories change` and `preview`, with a stand-in for the gateway: what they send, and what they advise. */
+/** `sealgate directories update` and `preview`, with a stand-in for the gateway: what they send, and what they advise. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type DirectorySettings, directorySchema, type HaltReason } from '#domain/users/directories.ts';
-import type { Command, CommandContext } from '#node/admin/cli/command.ts';
-import { directoriesChange } from '#node/admin/cli/directory-settings-commands.ts';
-import { directoriesPreview } from '#node/admin/cli/directory-sync-commands.ts';
-import { peopleShow } from '#node/admin/cli/person-command.ts';
+import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 
 const OFFICE = directorySchema.parse({
   name: 'office',
@@ -13,44 +11,35 @@ const OFFICE = directorySchema.parse({
   seats: { groups: ['Staff'], takesOver: true },
 });
 
-async function run(command: Command, options: object, { isStarted = true, answer = {} } = {}) {
+async function run(command: string, options: string[], { isStarted = true, answer = {} } = {}) {
   let sent: DirectorySettings | undefined;
-  let said = '';
-  const context = {
-    words: ['office'],
-    options: { reason: 'a test', ...options },
-    admin: {
-      query: async () => [{ settings: OFFICE, isStarted }],
-      async change(_path: string, request: { settings?: DirectorySettings }) {
-        sent = request.settings;
-        return answer;
-      },
-    },
-    print(_value: unknown, lines: readonly string[]) {
-      said = lines.join('\n');
-    },
-  };
-  await command.run(context as unknown as CommandContext);
-  return { seats: sent?.seats, said };
+  function respond(procedure: string, request?: { settings?: DirectorySettings }) {
+    if (procedure === 'directories.list') return [{ settings: OFFICE, isStarted }];
+    sent = request?.settings;
+    return answer;
+  }
+  const reason = command === 'update' ? ['--reason', 'a test'] : [];
+  const { text } = await runWith(respond, 'directories', command, 'office', ...reason, ...options);
+  return { seats: sent?.seats, said: text };
 }
 
 it('keeps --take-over when the groups with seats change, until --no-take-over', async () => {
-  const other = await run(directoriesChange, { seats: 'Staff,Board' });
+  const other = await run('update', ['--seats', 'Staff,Board']);
   assert.deepEqual(other.seats, { groups: ['Staff', 'Board'], takesOver: true });
-  const ended = await run(directoriesChange, { 'no-take-over': true });
+  const ended = await run('update', ['--no-take-over']);
   assert.deepEqual(ended.seats, { groups: ['Staff'], takesOver: false });
-  await assert.rejects(run(directoriesChange, { 'take-over': true, 'no-take-over': true }), /not both/);
+  await assert.rejects(run('update', ['--take-over', '--no-take-over']), /not both/);
 });
 
 it('says when a change has stopped the readings', async () => {
-  const stopped = await run(directoriesChange, { seats: 'Board' }, { isStarted: false });
+  const stopped = await run('update', ['--seats', 'Board'], { isStarted: false });
   assert.match(stopped.said, /not read until you confirm: sealgate directories sync office --yes/);
-  assert.doesNotMatch((await run(directoriesChange, { every: '15' })).said, /confirm/);
+  assert.doesNotMatch((await run('update', ['--every', '15'])).said, /confirm/);
 });
 
 it('names the limit of a number', async () => {
-  await assert.rejects(run(directoriesChange, { every: '1' }), { message: '--every: at least 5' });
-  await assert.rejects(run(directoriesChange, { vanish: '101' }), { message: '--vanish: at most 100' });
+  await assert.rejects(run('update', ['--every', '1']), { message: '--every: at least 5' });
+  await assert.rejects(run('update', ['--max-removed', '101']), { message: '--max-removed: at most 100' });
 });
 
 it('advises to change a rule that nobody would meet, before it says how to confirm', async () => {
@@ -62,7 +51,7 @@ it('advises to change a rule that nobody would meet, before it says how to confi
   };
   const preview = async (what: HaltReason['what']): Promise<string> => {
     const answer = { people, notAsked: [], halts: [{ what, name: 'Board', before: 9, after: 0 }] };
-    return (await run(directoriesPreview, {}, { answer })).said;
+    return (await run('preview', [], { answer })).said;
   };
   assert.match(await preview('rule'), /Change the rule first.*\n.*sync office --yes/);
   assert.doesNotMatch(await preview('group'), /Change the rule/);
@@ -77,15 +66,9 @@ it('says in words what rules ask about a person', async () => {
       answer: 'never',
     },
   ];
-  let said: readonly string[] = [];
-  await peopleShow.run({
-    words: ['jo@example.org'],
-    admin: { query: async () => ({ attributes: {}, groups: [], ways: [], sources: [], rules }) },
-    print(_value: unknown, lines: readonly string[]) {
-      said = lines;
-    },
-  } as unknown as CommandContext);
-  assert.deepEqual(said.slice(-2), [
+  const user = { attributes: {}, groups: [], ways: [], sources: [], rules };
+  const { text } = await runWith(() => user, 'users', 'show', 'jo@example.org');
+  assert.deepEqual(text.split('\n').slice(-2), [
     'rule A: the sender is in the group Board or HR: yes',
     'rule B: title of the recipient is Dr*: no',
   ]);

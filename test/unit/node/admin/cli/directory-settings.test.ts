@@ -1,41 +1,38 @@
-/** `sealgate directories change`: what was switched on can be switched off, and what is not named stays. */
+/** `sealgate directories update`: what was switched on can be switched off, and what is not named stays. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type DirectorySettings, directorySchema } from '#domain/users/directories.ts';
-import type { CommandContext } from '#node/admin/cli/command.ts';
-import { directoriesChange } from '#node/admin/cli/directory-settings-commands.ts';
+import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 
 const before = directorySchema.parse({
   ...{ name: 'Office', servers: ['ldap://dc1.example.org'], startTls: true },
   ...{ user: { dn: 'cn=reader', password: '' }, seats: { groups: ['Mail'], takesOver: true } },
 });
 
-async function changed(options: CommandContext['options']): Promise<DirectorySettings | undefined> {
+async function changed(options: string[]): Promise<DirectorySettings | undefined> {
   let set: DirectorySettings | undefined;
-  const admin = {
-    query: async () => [{ settings: before }],
-    async change(_: string, { settings }: { settings: DirectorySettings }) {
-      set = settings;
-    },
-  };
-  const context = { admin, words: ['office'], options: { reason: 'test', ...options }, print() {} };
-  await directoriesChange.run(context as unknown as CommandContext);
+  function respond(procedure: string, input: { settings: DirectorySettings }) {
+    if (procedure === 'directories.set') set = input.settings;
+    return [{ settings: before }];
+  }
+  await runWith(respond, 'directories', 'update', 'office', '--reason', 'test', ...options);
   return set;
 }
 
 it('switches StartTLS and taking over off, and removes the user', async () => {
-  assert.deepEqual(await changed({}), before);
-  assert.deepEqual(await changed({ 'no-start-tls': true }), { ...before, startTls: false });
-  assert.deepEqual(await changed({ user: 'none' }), { ...before, user: null });
-  assert.deepEqual((await changed({ 'no-take-over': true }))?.seats, { groups: ['Mail'], takesOver: false });
+  assert.deepEqual(await changed([]), before);
+  assert.deepEqual(await changed(['--no-start-tls']), { ...before, startTls: false });
+  assert.deepEqual(await changed(['--user', 'none']), { ...before, user: null });
+  assert.deepEqual((await changed(['--no-take-over']))?.seats, { groups: ['Mail'], takesOver: false });
 });
 
 it('goes on taking over when other groups get the seats', async () => {
-  assert.deepEqual((await changed({ seats: 'Board' }))?.seats, { groups: ['Board'], takesOver: true });
+  assert.deepEqual((await changed(['--seats', 'Board']))?.seats, { groups: ['Board'], takesOver: true });
 });
 
 it('refuses what contradicts itself, and an empty file of a password', async () => {
-  await assert.rejects(changed({ 'start-tls': true, 'no-start-tls': true }), /not both/);
-  await assert.rejects(changed({ user: 'none', 'password-file': 'secret.txt' }), /leave out/);
-  await assert.rejects(changed({ 'password-file': '/dev/null' }), /is empty/);
+  await assert.rejects(changed(['--start-tls', '--no-start-tls']), /not both/);
+  await assert.rejects(changed(['--user', 'none', '--password-file', 'secret.txt']), /leave out/);
+  await assert.rejects(changed(['--password-file', '/dev/null']), /is empty/);
 });

@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { statusLines } from '#node/admin/cli/hsm-commands.ts';
+import { formatHsmStatus } from '#node/admin/cli/commands/hsm.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import { cli, good } from '../../../../support/node/admin/cli/cli-run.ts';
 
@@ -13,13 +13,13 @@ const file = join(folder, 'pin');
 after(() => rmSync(folder, { recursive: true }));
 
 const said = (state: HsmState, pin?: { file: string } | { credential: string }): string =>
-  statusLines({ state, token: null, lacks: [], sessions: { inUse: 0, max: 8 } }, { token: 'gw-1', pin }).join(
-    '\n',
-  );
+  formatHsmStatus(
+    { state, token: null, lacks: [], sessions: { inUse: 0, max: 8 } },
+    { token: 'gw-1', pin },
+  ).join('\n');
 
 describe('hsm status', () => {
-  it('names the token that is not there', () =>
-    assert.match(said('absent'), /^gw-1: there is no such token/));
+  it('names the token that is not there', () => assert.match(said('absent'), /^gw-1: token not found/));
 
   it('says why the PIN of the settings is missing, and never shows it', () => {
     assert.match(said('no-pin', { credential: 'hsm-pin' }), /no PIN from the credential hsm-pin/);

@@ -1,7 +1,7 @@
 /** What people read instead of the codes in a reason. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { plainWords } from '#node/admin/cli/plain-words.ts';
+import { plainWords } from '#node/admin/cli/core/plain-words.ts';
 
 it('says the codes of a reason in words, and leaves everything else', () => {
   for (const [reason, words] of [

@@ -1,24 +1,27 @@
 /** What the command line prints: tables, and nothing that could steer a terminal. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { printable, table, timeText } from '#node/admin/cli/command.ts';
+import { formatTime, printable, table } from '#node/admin/cli/core/output.ts';
 
 describe('a table', () => {
   it('has columns as wide as their widest cell', () => {
     assert.deepEqual(
       table(
-        ['id', 'why'],
         [
           ['a', 'x'],
           ['bbbb', ''],
         ],
+        { id: ([id]) => id, why: ([, why]) => why },
       ),
       ['id    why', 'a     x', 'bbbb'],
     );
   });
   it('keeps what strangers wrote on its line, without control characters', () => {
     const answer = '550 no\r\n7  admin  trusted \x1b[2J\u202egnp.exe';
-    assert.deepEqual(table(['answer'], [[answer]]), ['answer', '550 no  7  admin  trusted  [2J gnp.exe']);
+    assert.deepEqual(table([answer], { answer: (text) => text }), [
+      'answer',
+      '550 no  7  admin  trusted  [2J gnp.exe',
+    ]);
   });
 });
 
@@ -28,7 +31,7 @@ describe('printable text', () => {
 
 describe('a time', () => {
   it('is UTC to the second, or a dash', () => {
-    assert.equal(timeText(Date.UTC(2026, 10, 23, 20, 5, 6, 700)), '2026-11-23 20:05:06');
-    assert.equal(timeText(null), '-');
+    assert.equal(formatTime(Date.UTC(2026, 10, 23, 20, 5, 6, 700)), '2026-11-23 20:05:06');
+    assert.equal(formatTime(null), '-');
   });
 });

@@ -1,10 +1,9 @@
 /** What the queue and quarantine listings say about a message. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { queueHeld } from '#node/admin/cli/held-commands.ts';
-import { queueList } from '#node/admin/cli/mail-commands.ts';
 import { queueRow } from '#node/admin/features/mail/queue/queued-messages.ts';
-import { printedBy } from './printed-by.ts';
+import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 
 const pageOf = (row: object, silent: string[] = []): object => ({
   rows: [{ ...row, gateway: '' }],
@@ -32,23 +31,23 @@ it('lists only the recipients that a message still waits for', async () => {
     held: false,
     lastAnswer: '450',
   });
-  const responses = {
+  const responses: Record<string, unknown> = {
     'queue.list': [row],
     'queue.queuedEverywhere': pageOf(row),
     'status.overview': { status: { line: { waits: [] } } },
   };
-  for (const options of [{}, { 'all-gateways': true }]) {
-    const { text } = await printedBy(queueList, responses, options);
+  for (const options of [[], ['--all-gateways']]) {
+    const { text } = await runWith((procedure) => responses[procedure], 'queue', ...options);
     assert.deepEqual(text.match(/\S+@\S+/g), ['waiting@a.example']);
   }
 });
 
 it('names the rule that has quarantined a message', async () => {
-  const { text } = await printedBy(queueHeld, { 'queue.heldEverywhere': pageOf(HELD) });
+  const { text } = await runWith(() => pageOf(HELD), 'quarantine');
   assert.match(text, /held by rule \(Review\)/);
 });
 
 it('does not call the messages of a failed gateway missing', async () => {
-  const { text } = await printedBy(queueHeld, { 'queue.heldEverywhere': pageOf(HELD, ['gw-1']) });
-  assert.match(text, /gw-1 does not answer: .* once another gateway has taken them over/);
+  const { text } = await runWith(() => pageOf(HELD, ['gw-1']), 'quarantine');
+  assert.match(text, /gw-1 is not responding: .* only after another gateway has taken them over/);
 });

@@ -4,7 +4,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
 
 const CLIENTS = [
-  'node/admin/cli/admin-client.ts', // The admin API, on its Unix socket.
+  'node/admin/client/admin-client.ts', // The admin API, on its Unix socket.
   'node/cluster/membership/join/request-join.ts', // Other gateways.
   'node/cluster/peer/link/peer-client.ts', // Other gateways.
   'node/mail/send/connections/webmail-connection.ts', // The gateway's own webmail server.

@@ -1,11 +1,10 @@
 /** What an operator is told of a directory after a reading by hand, with OpenLDAP on the other side. */
+
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
 import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
 import { directorySchema } from '#domain/users/directories.ts';
-import type { CommandContext } from '#node/admin/cli/command.ts';
-import { directoriesList } from '#node/admin/cli/directories-commands.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
@@ -16,6 +15,7 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../../../support/gateway/slapd.ts';
+import { runWith } from '../../../../../../support/node/admin/cli/run-with.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
 let stage: RealParts;
@@ -31,17 +31,7 @@ const concerns = () =>
 const rename = (from: string, to: string) =>
   slapd.modify(`dn: cn=${from},${LDAP_BASE}\nchangetype: modrdn\nnewrdn: cn=${to}\ndeleteoldrdn: 1\n`);
 
-async function listed(): Promise<string> {
-  let said = '';
-  const context = {
-    admin: { query: () => directories.list() },
-    print(_value: unknown, lines: readonly string[]) {
-      said = lines.join('\n');
-    },
-  };
-  await directoriesList.run(context as unknown as CommandContext);
-  return said;
-}
+const listed = async (): Promise<string> => (await runWith(() => directories.list(), 'directories')).text;
 
 before(async () => {
   [stage, slapd] = await Promise.all([realParts(), startSlapd()]);

@@ -1,0 +1,84 @@
+/** `sealgate apply`: declarative configuration from a YAML file, and its export. */
+
+import { writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import type { Plan } from '#node/admin/apply/declared-file.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import { type Commands, command, dryRun, flag, option, optionalArg, UsageError } from '../core/command.ts';
+import { indent, plural, printable } from '../core/output.ts';
+import { outputFile } from '../core/values.ts';
+
+/** Loaded on demand, because it imports the schemas of all procedures. */
+const loadPlanner = () => import('#node/admin/apply/declared-file.ts');
+
+export const commands: Commands = {
+  apply: command({
+    summary: 'Make the configuration match a YAML file, and print the changes',
+    details: 'Covers domains, operators, rules and policies.',
+    args: { path: optionalArg('FILE') },
+    options: {
+      file: { ...option('FILE', 'The file, if it is not given as an argument'), short: 'f' },
+      dryRun,
+      prune: flag('Also remove what the file does not contain'),
+      reason: option('TEXT', 'Reason, recorded in the audit log (default: the file name)'),
+    },
+    async run({ admin, print }, input) {
+      const file = input.file ?? input.path;
+      if (!file || (input.file !== undefined && input.path !== undefined))
+        throw new UsageError('exactly one file is required');
+      const { planFile } = await loadPlanner();
+      const { problems, doubts, steps } = await planFile(admin, file, input.prune);
+      if (problems.length > 0) {
+        print({ problems, doubts, changes: [], applied: 0 }, problems, 'Nothing was changed.');
+        return false;
+      }
+      const { applied, notes, failure } = await runSteps(
+        input.dryRun ? [] : steps,
+        input.reason ?? `apply ${printable(basename(file))}`,
+      );
+      const changes = steps.map(({ sign, path, lines }) => ({ sign, path, lines }));
+      const total = plural(steps.length, 'change');
+      const success = input.dryRun ? `${total}; nothing was changed (--dry-run).` : `${total} made.`;
+      print(
+        { problems: failure === null ? [] : [failure], doubts, changes, applied, told: notes }, // legacy name
+        steps.map(({ sign, path, lines }) => [`${sign} ${path.join(' ')}`, indent('    ', lines)]),
+        indent('! ', doubts),
+        notes,
+        failure === null
+          ? steps.length === 0
+            ? 'No changes: the gateway matches the file.'
+            : success
+          : [failure, `${applied} of ${total} made. Apply the file again to make the rest.`],
+      );
+      return failure === null;
+    },
+  }),
+
+  'apply export': command({
+    summary: 'Export the current configuration as a file for `sealgate apply`',
+    options: { out: option(outputFile, 'File to write (default: standard output)') },
+    async run({ admin, json, print }, { out }) {
+      const { presentState } = await loadPlanner();
+      const { value, text } = await presentState(admin);
+      if (out !== undefined) writeFileSync(out, text);
+      // Bypasses `print`, which would strip tabs and directional marks from the values.
+      if (out === undefined && !json) console.log(text.trimEnd());
+      else print(value, `written to ${out}`);
+    },
+  }),
+};
+
+/** Stops at the first failure, but keeps the notes of earlier steps, such as a generated password. */
+async function runSteps(steps: Plan['steps'], reason: string) {
+  const notes: string[] = [];
+  for (const [applied, step] of steps.entries()) {
+    try {
+      const result = await step.run(reason);
+      if (typeof result === 'string') notes.push(result);
+    } catch (error) {
+      if (!(error instanceof CommandFailed)) throw error;
+      return { applied, notes, failure: `${step.place}: ${step.path.join('.')}: ${error.message}` };
+    }
+  }
+  return { applied: steps.length, notes, failure: null };
+}

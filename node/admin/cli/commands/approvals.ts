@@ -1,0 +1,62 @@
+/** `sealgate approvals`: requests that need a second operator. */
+import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
+import type { Input } from '#node/admin/client/api.ts';
+import { arg, type Commands, command, reason } from '../core/command.ts';
+import { formatTime, table } from '../core/output.ts';
+
+const SHORT_ID_LENGTH = 8;
+
+const decisionCommand = (decision: 'approve' | 'decline', summary: string, details?: string) =>
+  command({
+    summary,
+    details,
+    args: { id: arg('ID') },
+    options: { reason },
+    async run({ api, print }, { id, reason }) {
+      await api.approvals.decide.mutate({ id, decision, reason });
+      print({ id, decision }, 'done');
+    },
+  });
+
+export const commands: Commands = {
+  'approvals list': command({
+    summary: 'List pending and recently decided requests',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.approvals.list.query();
+      const { demandedFor } = await api.approvals.policy.query();
+      print(
+        { rows, demandedFor },
+        table(rows, {
+          id: (r) => r.id.slice(0, SHORT_ID_LENGTH),
+          state: (r) => r.state,
+          action: (r) => r.act,
+          subject: (r) => Object.values(r.about).join(' '),
+          'requested by': (r) => r.askedBy,
+          reason: (r) => r.reason,
+          expires: (r) => formatTime(r.untilMs),
+        }),
+        `Four-eyes approval is required for: ${demandedFor.join(', ') || 'nothing'}`,
+      );
+    },
+  }),
+
+  'approvals approve': decisionCommand(
+    'approve',
+    'Allow the requester to perform the action once',
+    'Sign in as another operator, with --operator and --operator-password-file.',
+  ),
+  'approvals reject': decisionCommand('decline', 'Reject a request, even if it is already approved'),
+
+  'approvals require': command({
+    summary: 'Choose the actions that need four-eyes approval',
+    details: `The actions are ${APPROVABLE_ACTIONS.join(', ')}.`,
+    args: { actions: arg('ACTION,…|none') },
+    options: { reason },
+    async run({ api, print }, { actions, reason }) {
+      const acts = (actions === 'none' ? [] : actions.split(',')) as Input<'approvals.setPolicy'>['acts'];
+      await api.approvals.setPolicy.mutate({ acts, reason });
+      print({ acts }, 'done');
+    },
+  }),
+};

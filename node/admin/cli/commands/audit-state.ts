@@ -1,0 +1,146 @@
+/** `sealgate audit state` and `diff`: the configuration at an earlier point, and the changes between two points. */
+
+import { lineDifference } from '#node/admin/audit/line-difference.ts';
+import { LogFold } from '#node/admin/audit/log-fold.ts';
+import { type Changes, changesBetween, type PastState, stateAt } from '#node/admin/audit/past-state.ts';
+import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';
+import { STATE_SECTIONS, type StateSection } from '#projections/gateway-state.ts';
+import { command, option, required, UsageError } from '../core/command.ts';
+import { withLedger } from '../core/ledger.ts';
+import { moment } from '../core/moment.ts';
+import { align, EVENT_COLUMNS, formatDate, formatTime, indent, type Lines, table } from '../core/output.ts';
+
+/** The title of each section, and the fields that the table shows. `--json` has all fields. */
+const SECTIONS: Readonly<Record<StateSection, readonly [title: string, fields: string]>> = {
+  organisations: ['organisations', 'id rulesPosition'],
+  mailDomains: [
+    'mail domains',
+    'id organisation enrolAtFirstNeed certificatesPerPerson language recipientCheck published sinceMs',
+  ],
+  people: ['users', 'id name signatureCertificate encryptionCertificate openPgpKey'],
+  directory: ['imported user lists', 'id attributes groups'],
+  directories: ['directories', 'id servers everyMinutes seats isStarted'],
+  clientCertificates: ['client certificates from directories', 'id certificates'],
+  deputies: ['delegates', 'id deputy fromMs untilMs keepsMail withPrivate'],
+  certificates: ['certificates', 'id addresses usages trust revoked notAfterMs origin'],
+  partnerKeys: ['external OpenPGP keys', 'id addresses usages trust expiresAtMs origin'],
+  partners: ['external users', 'id profile announced'],
+  reach: ['assigned keys and tags', 'id keys tagMark'],
+  keys: ['own keys', 'id owner technology usage state'],
+  authorities: ['own CAs', 'id subject crlNumber revokedSerials notAfterMs'],
+  anchors: ['trusted CAs', 'id subject notAfterMs'],
+  operators: ['operators', 'id name roles state'],
+  consent: ['actions that need four-eyes approval', 'id'],
+  pdfPairs: ['PDF passwords', 'id origin sinceMs expiresAtMs untilMs passwords'],
+  pdfInvitations: ['open invitations to choose a PDF password', 'id invitedBy expiresAtMs'],
+  pdfSignIns: ['sign-ins to the PDF portal', 'id signedInAtMs failures lockEndsAtMs'],
+  pdfSettings: ['PDF settings', 'id company passwordPer form bits delivery encryption'],
+  webmailAccounts: ['webmail accounts', 'id state openedAtMs passwordAtMs ownPasswordAtMs'],
+  webmailServers: ['webmail servers', 'id host port sinceMs'],
+  webmailSettings: ['webmail settings', 'id url keepDays secondFactor'],
+  noticeTexts: ['notice texts', 'id'],
+  timeStampServers: ['time-stamping servers', 'id user policy'],
+  externalIssuers: ['external CAs', 'id protocol url user'],
+  externalRequests: ['requests to external CAs', 'id state issuer why'],
+  cloudServers: ['cloud mail servers', 'id kind domains returns'],
+  devices: ['devices and relays', 'id senders isOn'],
+  dkim: ['DKIM keys and inbound checks', 'id state sinceMs listeners seals sealer'],
+  connectionRules: ['connection rules', 'place id peers listeners connect'],
+  receiveLimits: ['limits for all connections', 'id value'],
+  roles: ['custom roles', 'id permissions'],
+  tokens: ['API tokens', 'id maker scope untilMs state'],
+  alarmChannels: ['alert channels', 'id kind target least'],
+  erasures: ['erasures', 'id erasedAtMs isUnderWay'],
+  signIn: ['sign-in', 'id secondFactor breakGlass issuer'],
+  rules: ['individual rules', 'id'],
+  ruleBooks: ['lists, commands and drafts of rule sets', 'id draftSavedAtMs'],
+  approvals: ['approval requests', 'id act by state'],
+  keyServers: ['key servers', 'id place kind server'],
+  gateways: ['cluster members', 'id role site'],
+  settings: ['other settings', ''],
+};
+
+const CELL_LENGTH_MAX = 40;
+
+export const stateCommand = command({
+  summary: 'Show rules, users, keys and settings as they were at some point',
+  options: { at: option(moment, 'Point in the log', 'now') },
+  async run(context, { at }) {
+    const state = await withLedger(context, (ledger) => stateAt(new LogFold(ledger), at));
+    const { ruleBook: rules } = state;
+    context.print(
+      state,
+      `state at ${formatPoint(state)}`,
+      STATE_SECTIONS.map((section) => [
+        '',
+        `${SECTIONS[section][0]}: ${state[section].length}`,
+        formatSection(state, section),
+      ]),
+      '',
+      rules
+        ? [
+            `rules: from position ${rules.position}, ${formatTime(rules.atMs)} by ${rules.by}: ${rules.reason}`,
+            rulesOf(state).trimEnd(),
+          ]
+        : 'rules: none',
+    );
+  },
+});
+
+export const diffCommand = command({
+  summary: 'Show what changed between two points: who, when and why',
+  options: { from: required(moment, 'The earlier point'), to: option(moment, 'The later point', 'now') },
+  async run(context, { from, to }) {
+    if ((to?.atMs ?? Infinity) < (from?.atMs ?? 0)) throw new UsageError('--to is before --from');
+    const changes = await withLedger(context, (ledger) => changesBetween(new LogFold(ledger), from, to));
+    const ruleBook = diffLines(rulesOf(changes.from), rulesOf(changes.to));
+    context.print({ ...changes, ruleBook }, formatChanges(changes, ruleBook));
+  },
+});
+
+export const diffLines = (before: string, after: string): string[] =>
+  lineDifference(before, after).map(({ kind, text }) => `${kind === 'added' ? '+' : '-'} ${text}`);
+
+const rulesOf = ({ ruleBook }: Changes['from']): string => (ruleBook ? ruleSourceOf(ruleBook.book) : '');
+
+const formatPoint = ({ position, atMs }: PastState): string =>
+  `position ${position}${atMs === null ? '' : `, ${formatTime(atMs)}`}`;
+
+function formatSection(state: PastState, section: StateSection): Lines {
+  if (section === 'settings')
+    return state.settings.map(({ id, ...fields }) => `${id}  ${JSON.stringify(fields)}`);
+  const fields = SECTIONS[section][1].split(' ');
+  const rows = state[section].map((row) => fields.map((field) => formatCell(field, row[field])));
+  return rows.length > 0 && align([fields.map((field) => field.replace(/Ms$/, '')), ...rows]);
+}
+
+function formatCell(field: string, value: unknown): string {
+  if (value === null || value === undefined) return '-';
+  if (field.endsWith('Ms')) return formatDate(value as number);
+  const text = Array.isArray(value) ? value.join(' ') : String(value);
+  return text.length > CELL_LENGTH_MAX ? `${text.slice(0, CELL_LENGTH_MAX - 1)}…` : text;
+}
+
+const MARKS = { added: '+', removed: '-', changed: '~' };
+
+const formatChanges = (
+  { from, to, differences, streams }: Changes,
+  ruleChanges: readonly string[],
+): Lines => [
+  `from ${formatPoint(from)}`,
+  `to   ${formatPoint(to)}`,
+  '',
+  differences.map(({ section, id, kind, fields, events }) => [
+    `${MARKS[kind]} ${SECTIONS[section][0]}: ${id}`,
+    fields.map(
+      ({ name, before, after }) => `    ${name}: ${JSON.stringify(before)} → ${JSON.stringify(after)}`,
+    ),
+    events.map(
+      ({ actor, atMs, position, reason }) =>
+        `    by ${actor}, ${formatTime(atMs)}, position ${position}${reason && `: ${reason}`}`,
+    ),
+  ]),
+  ruleChanges.length > 0 && ['~ rules', indent('    ', ruleChanges)],
+  differences.length + ruleChanges.length === 0 && 'no differences',
+  streams.map(({ stream, events }) => ['', stream, indent('  ', table(events, EVENT_COLUMNS).slice(1))]),
+];

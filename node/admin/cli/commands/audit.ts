@@ -1,0 +1,299 @@
+/** `sealgate audit`: search, export and verify the audit log. */
+
+import { createHash, randomUUID } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type ProvenErasure, readErasureProof } from '#node/admin/audit/erasure-proof.ts';
+import { exportLog } from '#node/admin/audit/export-log.ts';
+import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
+import type { AuditReport } from '#node/admin/audit/verify-export.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import { ENTITY_KINDS } from '#node/admin/features/audit/log/audit-types.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
+import {
+  arg,
+  type CommandContext,
+  type Commands,
+  command,
+  need,
+  option,
+  optionalReason,
+  reasonRequired,
+  UsageError,
+} from '../core/command.ts';
+import { withLedger } from '../core/ledger.ts';
+import { EVENT_COLUMNS, formatTime, indent, type Lines, plural, printable, table } from '../core/output.ts';
+import { ALL_HINT, all, followCursor, printRows } from '../core/paging.ts';
+import { digits, oneOf, orNull, timeOrAge } from '../core/values.ts';
+import { diffCommand, diffLines, stateCommand } from './audit-state.ts';
+import { organisation } from './policy-explain.ts';
+
+const SCREEN_ROWS = 100;
+const ID_LENGTH = 18; // Enough for `certs show`.
+
+export const commands: Commands = {
+  'audit list': command({
+    summary: 'List recent events: who changed what, when and why',
+    supportsAt: true,
+    options: {
+      search: option('TEXT', 'Only events that contain this text'),
+      actor: option('TEXT', 'Only events caused by this operator'),
+      kind: option('EVENT', 'Only events of this type'),
+      from: option(timeOrAge, 'Start of the period: a time, or an age such as 2d'),
+      to: option(timeOrAge, 'End of the period'),
+      all,
+    },
+    async run(context, { from: fromMs = null, to: toMs = null, all, ...filters }) {
+      // Each request scans only a part of a long log.
+      const { rows, isTruncated } = await followCursor(all ? Infinity : SCREEN_ROWS, (before, remaining) =>
+        context.api.audit.events.query({
+          ...filters,
+          fromMs,
+          toMs,
+          before,
+          limit: Math.min(remaining, SCREEN_ROWS),
+        }),
+      );
+      const { actor, reason, ...columns } = EVENT_COLUMNS;
+      printRows(
+        context,
+        rows,
+        table(rows, { ...columns, subject: formatSubject, actor, reason }),
+        isTruncated ? [`the newest ${rows.length}; ${ALL_HINT}`] : [],
+      );
+    },
+  }),
+
+  'audit history': command({
+    summary: 'Show the history of one certificate, key, user, rule or operator',
+    details: 'Rules are compared line by line across all published versions.',
+    args: { kind: arg(oneOf(ENTITY_KINDS)), id: arg('NAME') },
+    options: { organisation },
+    supportsAt: true,
+    async run({ api, print }, { kind, id, organisation }) {
+      const rows = await api.audit.history.query({ of: kind, id, organisation });
+      if (rows.length === 0)
+        throw new CommandFailed(`The log contains no such ${kind}. Give its full name, address or ID.`);
+      const [heading, ...lines] = table(rows, {
+        ...EVENT_COLUMNS,
+        event: ({ kind, rule }) =>
+          rule ? `${rule.kind}${rule.place > 0 ? `, place ${rule.place}` : ''}` : kind,
+      });
+      print(
+        rows,
+        heading,
+        rows.map(({ rule }, i) => [
+          lines[i],
+          indent('    ', diffLines(rule?.before ?? '', rule?.after ?? '')),
+        ]),
+      );
+    },
+  }),
+
+  'audit state': stateCommand,
+  'audit diff': diffCommand,
+
+  'audit export': command({
+    summary: 'Export the whole log, signed, so that others can verify it',
+    details: 'The export is itself recorded.',
+    args: { file: arg('FILE') },
+    options: { reason: optionalReason },
+    async run(context, { file, reason }) {
+      await recordExport(context, reason);
+      const result = await withLedger(context, (ledger) => exportLog(ledger, file));
+      context.print(
+        result,
+        `${result.events} events written to ${file}`,
+        `signed ${formatTime(result.exportedAtMs)}, newest event ${result.head}`,
+      );
+    },
+  }),
+
+  'audit verify': command({
+    summary: 'Verify that an exported log is complete and unchanged',
+    details: 'Needs no gateway. Exits with 1 if verification fails.',
+    args: { file: arg('FILE') },
+    options: {
+      stampRoots: option('FILE', 'Root certificates that you trust for time stamps'),
+      stampsTo: option('DIR', 'Save the time stamps in this directory'),
+    },
+    async run({ print }, { file, stampRoots, stampsTo }) {
+      const { verifyExport } = await loadVerifier();
+      const report = await verifyExport(file, {
+        ...(stampRoots !== undefined && { roots: await readRoots(stampRoots) }),
+        onStamp(position, text, token) {
+          if (stampsTo === undefined) return;
+          mkdirSync(stampsTo, { recursive: true });
+          writeFileSync(join(stampsTo, `${position}.txt`), text);
+          writeFileSync(join(stampsTo, `${position}.tst`), token);
+        },
+      });
+      print(report, formatVerdict(report), formatSigners(report));
+      return report.ok;
+    },
+  }),
+
+  'audit verify-erasure': command({
+    summary: 'Verify the signed statement of an erasure',
+    details: 'Exits with 1 if verification fails.',
+    args: { file: arg('FILE') },
+    options: { export: option('FILE', "Check against an exported log instead of this gateway's") },
+    async run(context, input) {
+      const fail = (problem: string): boolean => {
+        context.print({ ok: false, problem }, `NOT PROVEN: ${problem}`);
+        return false;
+      };
+      const erasure = await readErasureProof(readFileSync(input.file, 'utf8'));
+      if ('problem' in erasure) return fail(erasure.problem);
+      const { address, event } = erasure;
+      const { found, clusterId, report } = await (input.export === undefined
+        ? findInLedger(context, event)
+        : findInExport(input.export, event));
+      if (report && !report.ok)
+        return fail(`the export is damaged or changed: sealgate audit verify ${input.export}`);
+      const isSame =
+        found &&
+        Buffer.compare(found.hash, event.hash) === 0 &&
+        Buffer.compare(found.signature, event.signature) === 0;
+      if (!isSame || clusterId !== erasure.clusterId) return fail('its event is not in this log');
+      context.print(
+        { ok: true, address, position: String(event.position), atMs: event.atMs },
+        `proven: the statement about ${address} of ${formatTime(event.atMs)} is event ${event.position} of the log`,
+        report && formatSigners(report),
+      );
+      return true;
+    },
+  }),
+
+  'audit key': command({
+    summary: 'Show the key that this gateway signs its log with',
+    details: 'Keep a copy separate from the exported files.',
+    async run(context) {
+      const { node, publicKey, clusterId } = await withLedger(context, (ledger) => ledger.identity());
+      const fingerprint = createHash('sha256').update(publicKey).digest('hex');
+      context.print(
+        { node, clusterId, publicKey: Buffer.from(publicKey).toString('base64url'), fingerprint },
+        `${node}, key ${fingerprint}`,
+        `log ${clusterId}`,
+      );
+    },
+  }),
+
+  'audit stamps': command({
+    summary: 'Show or set how often the log is time-stamped',
+    options: {
+      every: option(
+        orNull({ ...digits, placeholder: 'MINUTES' }, 'off'),
+        'Shortest interval between time stamps',
+      ),
+      reason: reasonRequired('with --every'),
+    },
+    supportsAt: true,
+    async run({ api, print }, { every, reason }) {
+      if (every !== undefined)
+        await api.checkpointStamps.choose.mutate({ everyMinutes: every, reason: need(reason, 'reason') });
+      const state = await api.checkpointStamps.state.query();
+      const { everyMinutes, last, failure } = state;
+      print(
+        state,
+        everyMinutes === null
+          ? 'the log is not time-stamped'
+          : `the log is time-stamped at most once in ${plural(everyMinutes, 'minute')}, when something has changed`,
+        last && `last stamp: ${formatTime(last.atMs)}, up to position ${last.position}, by ${last.authority}`,
+        failure && `! no stamp since ${formatTime(failure.sinceMs)}: ${failure.why}`,
+      );
+    },
+  }),
+};
+
+/** `certificate/3fa94c… bob@partner.example`. The JSON has the full stream name. */
+function formatSubject({ stream, name }: Output<'audit.events'>['rows'][number]): string {
+  if (name === '') return stream;
+  const [kind = '', id = ''] = stream.split('/');
+  return `${kind}/${id.slice(0, ID_LENGTH)} ${name}`;
+}
+
+/** Prefers the admin API, which authenticates operators. A damaged log can keep it from starting, just when an export matters most. */
+async function recordExport(context: CommandContext, reason: string): Promise<void> {
+  const { api, layout, hasOperator } = context;
+  if (hasOperator || (await isListening({ path: layout.webSocket }))) {
+    await api.logExport.begin.mutate({ reason });
+    return;
+  }
+  const meta = { requestId: randomUUID(), actor: 'cli', reason: printable(reason), atMs: Date.now() };
+  await withLedger(context, async (ledger) => {
+    await ledger.identity(); // Without a ledger nothing can be exported, so nothing must be recorded.
+    await recordDisclosure(
+      { ledger, layout },
+      { type: 'DataExported', what: 'logExport.begin', about: '' },
+      meta,
+    );
+  });
+}
+
+const loadVerifier = () => import('#node/admin/audit/verify-export.ts');
+
+async function readRoots(file: string) {
+  const { certificatesInFile } = await import('#node/formats/crypto/certificate-file.ts');
+  const roots = certificatesInFile(readFileSync(file));
+  if (roots.length === 0) throw new UsageError(`--stamp-roots: ${file} contains no certificate`);
+  return roots;
+}
+
+type SignedEvent = Pick<ProvenErasure['event'], 'position' | 'hash' | 'signature'>;
+
+const findInLedger = (context: CommandContext, { position }: SignedEvent) =>
+  withLedger(context, async (ledger) => {
+    const [found] = await ledger.read(position, 1);
+    return { found, clusterId: (await ledger.identity()).clusterId, report: null };
+  });
+
+async function findInExport(path: string, { position }: SignedEvent) {
+  const { verifyExport } = await loadVerifier();
+  let found: SignedEvent | undefined;
+  const report = await verifyExport(path, {
+    onEvent(event) {
+      if (event.position === position) found = event;
+    },
+  });
+  return { found, clusterId: report.clusterId, report };
+}
+
+function formatVerdict({
+  firstWrong,
+  events,
+  checkpoints,
+  exportedAtMs,
+  clusterId,
+  stamps,
+}: AuditReport): Lines {
+  const valid = `${events} events and ${checkpoints} checkpoints are valid`;
+  if (!firstWrong)
+    return [
+      `complete and unchanged: ${valid}, and none is missing up to the export of ${formatTime(exportedAtMs)}`,
+      `log ${clusterId}`,
+      formatStamps(stamps),
+    ];
+  const { position, line, problem } = firstWrong;
+  return [
+    `DAMAGED OR CHANGED: ${position === '0' ? 'the header' : `position ${position}`} (line ${line}): ${problem}`,
+    `before it, ${valid}`,
+  ];
+}
+
+const formatSigners = ({ keys }: AuditReport): Lines => [
+  keys.map(({ node, fingerprint }) => `signed by ${node}, key ${fingerprint}`),
+  'Compare the key with the one that the gateway shows: sealgate audit key',
+];
+
+function formatStamps({ count, last, authorities, areTrusted }: AuditReport['stamps']): Lines {
+  if (last === null) return areTrusted && 'it has no time stamp';
+  return [
+    `${plural(count, 'time stamp')}; the last proves that events 1 to ${last.position} existed at ${formatTime(last.atMs)}`,
+    authorities.map(({ name, fingerprint }) => `stamped by ${name}, certificate ${fingerprint}`),
+    areTrusted
+      ? 'all time stamps chain to the given roots'
+      : 'The signers of the time stamps were NOT verified: pass the roots that you trust with --stamp-roots FILE',
+  ];
+}

@@ -1,0 +1,226 @@
+/** `sealgate ca`: the gateway's own certificate authorities, external ones that issue for it, and those seen in signed mail. */
+
+import { writeFileSync } from 'node:fs';
+import type { Output } from '#node/admin/client/api.ts';
+import { readPemFile } from '#node/platform/config/read-text-file.ts';
+import { arg, type Commands, command, option, reason, required } from '../core/command.ts';
+import { formatDate, formatTime, singleLines, table, writePrivate } from '../core/output.ts';
+import { base64File, oneOf, out, passwordFile, serverCaFile, unchecked, valueType } from '../core/values.ts';
+
+const domain = arg("DOMAIN|'*'");
+const keyFile = {
+  args: { file: arg(base64File) },
+  options: { passwordFile: required(passwordFile, 'File that contains the password of FILE'), reason },
+};
+
+const trustCommand = (trust: 'trusted' | 'distrusted', summary: string, done: string) =>
+  command({
+    summary,
+    args: { id: arg('ID') },
+    options: { reason },
+    async run({ api, print }, { id, reason }) {
+      await api.authorities.decide.mutate({ id, trust, reason });
+      print({ id, trust }, done);
+    },
+  });
+
+function describeState({ revoked, issues, key }: Output<'authorities.list'>[number]): string {
+  if (revoked) return 'revoked';
+  if (issues.length > 0) return `issues for ${issues.join(', ')}`;
+  return key === 'away' ? 'key offline' : '-';
+}
+
+export const commands: Commands = {
+  'ca list': command({
+    summary: "List the gateway's own CAs and their CRLs",
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.authorities.list.query();
+      print(
+        rows,
+        table(rows, {
+          id: (r) => r.authorityId,
+          name: (r) => r.name,
+          state: describeState,
+          certificates: (r) => r.inUse,
+          expires: (r) => formatDate(r.notAfterMs),
+          'CRL expires': (r) => formatDate(r.list?.nextUpdateMs),
+        }),
+      );
+    },
+  }),
+
+  'ca create': command({
+    summary: 'Create an issuing CA under the root, and use it from now on',
+    options: {
+      purpose: option(
+        unchecked(['people', 'servers']),
+        'Whether it issues for users or for servers',
+        'people',
+      ),
+      reason,
+    },
+    async run({ api, print }, input) {
+      const ids = await api.authorities.createIssuing.mutate(input);
+      print(ids, `created: ${ids.join(', ')}`);
+    },
+  }),
+
+  'ca export-key': command({
+    summary: "Export the root's private key for offline storage",
+    details: 'The key stays on the gateway until `ca remove-key`.',
+    options: {
+      out,
+      passwordFile: required(passwordFile, 'File that contains the password for the export'),
+      reason,
+    },
+    async run({ api, print }, { out, passwordFile: password, reason }) {
+      writePrivate(out, await api.authorities.saveKey.mutate({ password, reason }));
+      print({ out }, `written to ${out}`, 'The key is still here. Next: sealgate ca remove-key');
+    },
+  }),
+
+  'ca remove-key': command({
+    summary: "Destroy the root's private key on all gateways, if FILE contains it",
+    ...keyFile,
+    async run({ api, print }, { file, passwordFile: password, reason }) {
+      await api.authorities.removeKey.mutate({ ...file, password, reason });
+      print({}, "The root's private key is only in this file now. Keep it in a safe, with a copy elsewhere.");
+    },
+  }),
+
+  'ca load-key': command({
+    summary: "Load the root's private key into memory for an hour, and renew its CRL",
+    ...keyFile,
+    async run({ api, print }, { file, passwordFile: password, reason }) {
+      const result = await api.authorities.lendKey.mutate({ ...file, password, reason });
+      print(result, `can be used until ${formatTime(result.untilMs)}`);
+    },
+  }),
+
+  'ca request': command({
+    summary: "Write a CSR for an issuing CA under your company's root",
+    options: { out, reason },
+    async run({ api, print }, { out, reason }) {
+      const request = await api.authorities.requestAuthority.mutate({ reason });
+      writeFileSync(out, request.pem);
+      print({ out, ...request }, `written to ${out}`);
+    },
+  }),
+
+  'ca requests': command({
+    summary: 'List the CSRs that await a certificate',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.authorities.requests.query();
+      print(
+        rows,
+        rows.length === 0 && 'no pending requests',
+        rows.map(({ authorityId, pem }) => [authorityId, pem]),
+      );
+    },
+  }),
+
+  'ca cancel-request': command({
+    summary: 'Cancel a CSR; its certificate can no longer be installed',
+    args: { authorityId: arg('ID') },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.authorities.dropRequest.mutate(input);
+      print({ authorityId: input.authorityId }, 'cancelled');
+    },
+  }),
+
+  'ca install': command({
+    summary: 'Install the certificate and chain for a CSR, and issue with it',
+    args: { file: arg(base64File) },
+    options: { reason },
+    async run({ api, print }, { file, reason }) {
+      const result = await api.authorities.installAuthority.mutate({ ...file, reason });
+      print(result, `${result.authorityId} issues from now on`);
+    },
+  }),
+
+  'ca pending': command({
+    summary: 'List CAs seen in signed mail that await a trust decision',
+    async run({ api, print }) {
+      const rows = await api.authorities.undecided.query();
+      print(
+        rows,
+        table(rows, {
+          id: (r) => r.id,
+          name: (r) => r.name,
+          messages: (r) => r.mails,
+          'first seen': (r) => formatDate(r.firstAtMs),
+          'last seen': (r) => formatDate(r.lastAtMs),
+          'used by': (r) => r.addresses.join(', '),
+        }),
+      );
+    },
+  }),
+
+  'ca trust': trustCommand('trusted', 'Trust a pending CA', 'its certificates are trusted from now on'),
+  'ca distrust': trustCommand('distrusted', 'Distrust a pending CA', 'its certificates are not trusted'),
+
+  'ca connections': command({
+    summary: 'List external CAs that issue user certificates automatically',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.issuers.list.query();
+      if (rows.length === 0)
+        return print(
+          rows,
+          "No external CA is connected: the gateway's own CA issues. See: sealgate ca connect",
+        );
+      print(
+        rows,
+        table(rows, {
+          domain: (r) => r.domain,
+          protocol: (r) => r.protocol,
+          server: (r) => r.url,
+          user: (r) => r.user,
+          certificates: (r) => r.issued,
+          pending: (r) => r.waiting,
+        }),
+        rows.map(({ problems, moreProblems }) =>
+          singleLines(
+            problems.map(({ address, why }) => `${address}: ${why}`),
+            !!moreProblems && `and ${moreProblems} more`,
+          ),
+        ),
+      );
+    },
+  }),
+
+  'ca connect': command({
+    summary: "Let an external CA issue the certificates of a domain's users",
+    details: 'With acme, you agree to the terms of the CA.',
+    args: { domain, url: arg('URL') },
+    options: {
+      protocol: option(oneOf(['est', 'acme']), 'Enrolment protocol', 'est'),
+      user: option('NAME', 'User name; with acme, the key identifier of your account'),
+      passwordFile: option(passwordFile, 'File that contains the password or account key'),
+      contact: option('ADDRESS', 'Contact address for the CA'),
+      identity: option(
+        valueType('FILE', (path) => readPemFile(path)),
+        'Client certificate and key for an EST server',
+      ),
+      caFile: serverCaFile,
+      reason,
+    },
+    async run({ api, print }, { passwordFile: password, caFile: trust, ...input }) {
+      await api.issuers.set.mutate({ ...input, password, trust });
+      print({ domain: input.domain }, 'done; test it with: sealgate keys request ADDRESS --send');
+    },
+  }),
+
+  'ca disconnect': command({
+    summary: "Issue with the gateway's own CA again; existing certificates stay in use",
+    args: { domain },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.issuers.remove.mutate(input);
+      print({ domain: input.domain }, 'done');
+    },
+  }),
+};

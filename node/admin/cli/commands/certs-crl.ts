@@ -1,0 +1,63 @@
+/** Exports the CRLs of the gateway's CAs, for publication at their distribution points. Loaded on demand: it needs the ASN.1 libraries. */
+
+import { statSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import {
+  caCertificateUrl,
+  latestCrl,
+  type OwnAuthority,
+  readAuthority,
+  readIssuing,
+} from '#node/pki/ca/own-authority.ts';
+import type { CommandContext } from '../core/command.ts';
+import { withLedger } from '../core/ledger.ts';
+import { formatTime, table } from '../core/output.ts';
+
+export async function exportCrls(context: CommandContext, out: string): Promise<void> {
+  const isDirectory = statSync(out, { throwIfNoEntry: false })?.isDirectory() === true;
+  const authorities = await withLedger(context, async (ledger) => {
+    const ids = isDirectory ? (await readIssuing({ ledger })).state.known : [ROOT_AUTHORITY_ID];
+    return (await Promise.all(ids.map((id) => readAuthority({ ledger }, id)))).filter((ca) => ca !== null);
+  });
+  const [first] = authorities;
+  if (!first) throw new CommandFailed('The gateway has no CA.');
+  if (isDirectory) writeAll(context, authorities, out);
+  else writeCrl(context, first, out);
+}
+
+function writeCrl({ print }: CommandContext, { state, facts }: OwnAuthority, out: string): void {
+  if (!state.crl) throw new CommandFailed('No CRL has been issued yet.');
+  writeFileSync(out, latestCrl(state) ?? new Uint8Array());
+  const { number, nextUpdate } = state.crl;
+  print(
+    { out, number, nextUpdateMs: nextUpdate, url: facts.crlUrl },
+    `number ${number}, valid until ${formatTime(nextUpdate)}, written to ${out}`,
+    `its distribution point is ${facts.crlUrl}`,
+  );
+}
+
+/** Each file gets the name that it has in its URL. */
+function writeAll({ print }: CommandContext, authorities: readonly OwnAuthority[], directory: string): void {
+  const written: { file: string; url: string; untilMs: number }[] = [];
+  const write = (url: string, der: Uint8Array, untilMs: number): void => {
+    const file = join(directory, basename(new URL(url).pathname));
+    writeFileSync(file, der);
+    written.push({ file, url, untilMs });
+  };
+  for (const { facts, state } of authorities) {
+    const crl = latestCrl(state);
+    if (crl && state.crl) write(facts.crlUrl, crl, state.crl.nextUpdate);
+    write(caCertificateUrl(facts.crlUrl), fromBase64Url(facts.der), facts.notAfter);
+  }
+  print(
+    written,
+    table(written, {
+      file: (w) => w.file,
+      'URL in certificates': (w) => w.url,
+      'valid until': (w) => formatTime(w.untilMs),
+    }),
+  );
+}

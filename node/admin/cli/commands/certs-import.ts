@@ -1,0 +1,268 @@
+/** `sealgate certs import`, `bulk-import` and `lookup`: certificates and keys from files and key servers. */
+
+import { randomUUID } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Api, Input, Output } from '#node/admin/client/api.ts';
+import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
+import {
+  arg,
+  type CommandContext,
+  command,
+  dryRun,
+  flag,
+  need,
+  option,
+  optionalReason,
+  reasonRequired,
+  variadicArg,
+} from '../core/command.ts';
+import { failureMessage } from '../core/errors.ts';
+import { align, formatDate, indent, type Lines, singleLines } from '../core/output.ts';
+import { confirm } from '../core/prompt.ts';
+import { base64File, outputFile, passwordFile, readBase64, valueType } from '../core/values.ts';
+
+type Report = Output<'certificates.import'>;
+type Entry = Report['entries'][number];
+type Job = Output<'imports.state'>;
+
+const UPLOAD_CHUNK_BYTES = 4 * 1024 * 1024;
+const POLL_MS = 500;
+const REJECTIONS_SHOWN = 20;
+
+const isRejected = ({ outcome }: Entry): boolean => outcome === 'refused';
+
+function formatEntry({ outcome, what, name, note, about }: Entry): Lines {
+  const expiry = about?.notAfterMs ? `until ${formatDate(about.notAfterMs)}` : 'no expiry';
+  return [
+    `${outcome.replace('-', ' ')}  ${what.replace('-', ' ')}  ${name}  ${note}`.trimEnd(),
+    about && `    ${about.fingerprint}, from ${formatDate(about.notBeforeMs)}, ${expiry}`,
+  ];
+}
+
+export const importCommand = command({
+  summary: 'Import PEM, DER, P7B, PKCS#12 or OpenPGP files',
+  details: 'A file that cannot be read does not stop the others.',
+  args: { files: variadicArg('FILE') },
+  options: {
+    dryRun,
+    passwordFile: option(
+      valueType('FILE', readPasswordCandidates),
+      'File that contains the password of the private keys',
+    ),
+    reason: optionalReason,
+  },
+  async run({ api, print }, { files, dryRun, passwordFile: passwords = [''], reason }) {
+    const importFile = (file: string): Promise<Report> => {
+      const content = { fileName: basename(file), base64: readBase64(file) };
+      return tryPasswords(passwords, (password) =>
+        dryRun
+          ? api.certificates.look.mutate({ ...content, password })
+          : api.certificates.import.mutate({ ...content, password, reason }),
+      );
+    };
+    if (files.length === 1) {
+      const report = await importFile(files[0]!);
+      print(report, report.entries.map(formatEntry));
+      return !report.entries.some(isRejected);
+    }
+    const results: { file: string; entries: readonly Entry[]; problem: string }[] = [];
+    for (const file of files) {
+      try {
+        results.push({ file, ...(await importFile(file)), problem: '' });
+      } catch (error) {
+        const problem = failureMessage(error);
+        if (problem === null) throw error;
+        results.push({ file, entries: [], problem });
+      }
+    }
+    print(
+      results,
+      results.map(({ file, entries, problem }) => [
+        `${file}: ${problem}`.trimEnd(),
+        indent('  ', entries.map(formatEntry)),
+      ]),
+    );
+    return results.every(({ problem, entries }) => problem === '' && !entries.some(isRejected));
+  },
+});
+
+async function tryPasswords(
+  [password = '', ...others]: readonly string[],
+  attempt: (password: string) => Promise<Report>,
+): Promise<Report> {
+  try {
+    return await attempt(password);
+  } catch (error) {
+    const isWrong = error instanceof CommandFailed && error.refusal === 'wrong-password';
+    if (!isWrong || others.length === 0) throw error;
+    return tryPasswords(others, attempt);
+  }
+}
+
+/** The European Windows code pages. Only the right one yields a password that opens the file, so nothing is guessed. */
+const CODE_PAGES = [1252, 1250, 1251, 1253, 1254, 1257];
+
+function readPasswordCandidates(file: string): string[] {
+  try {
+    return [readPasswordFile(file)];
+  } catch (error) {
+    if (!(error instanceof TextFileError)) throw error;
+    const bytes = readFileSync(file);
+    const candidates = CODE_PAGES.map((page) =>
+      new TextDecoder(`windows-${page}`).decode(bytes).replace(/(?:\r\n|[\r\n])$/, ''),
+    );
+    return [...new Set(candidates)];
+  }
+}
+
+export const bulkImportCommand = command({
+  summary: 'Import and trust a ZIP file with thousands of certificates and keys',
+  details: 'At a terminal, lists them and asks for confirmation first.',
+  args: { file: arg('FILE') },
+  options: {
+    dryRun,
+    yes: flag('Do not ask for confirmation'),
+    passwordFile: option(passwordFile, 'File that contains the password of the private keys'),
+    passwords: option(base64File, 'Table of file names and their passwords'),
+    out: option(outputFile, 'Write the report to this CSV file'),
+    reason: optionalReason,
+  },
+  async run({ api, print }, { file, dryRun, yes, passwordFile: password = '', passwords, out, reason }) {
+    // Read once, so that what is imported is exactly what was shown.
+    const bytes = readFileSync(file);
+    const request = { fileName: basename(file), password, passwordsBase64: passwords?.base64 ?? '', reason };
+    if (process.stdin.isTTY && !dryRun && !yes) {
+      const { id, job } = await runJob(api, bytes, { ...request, look: true });
+      process.stderr.write(
+        `\r${singleLines(formatPreview(await withAllEntries(api, id, job))).join('\n')}\n`,
+      );
+      if (
+        !(await confirm(
+          'External certificates and keys are trusted as soon as they are imported. Import these?',
+        ))
+      )
+        return false;
+    }
+    const { id, job } = await runJob(api, bytes, { ...request, look: dryRun });
+    if (out !== undefined)
+      writeFileSync(out, Buffer.from((await api.imports.report.query({ id })).base64, 'base64'));
+    if (dryRun) {
+      const preview = await withAllEntries(api, id, job);
+      print(preview, formatPreview(preview), 'Nothing was imported.');
+    } else print(job, formatResult(job));
+    return job.counts.refused === 0;
+  },
+});
+
+async function runJob(api: Api, bytes: Buffer, request: Omit<Input<'imports.start'>, 'id'>) {
+  const id = randomUUID();
+  for (let offset = 0; offset < bytes.length; ) {
+    const base64 = bytes.subarray(offset, offset + UPLOAD_CHUNK_BYTES).toString('base64');
+    offset = (await api.imports.upload.mutate({ id, offset, base64 })).receivedBytes;
+  }
+  await api.imports.start.mutate({ id, ...request });
+  for (; ; await sleep(POLL_MS)) {
+    const job = await fetchJob(api, id, 0);
+    if (job.state === 'done') return { id, job };
+    if (process.stderr.isTTY) process.stderr.write(`\r${job.files} files`);
+  }
+}
+
+async function fetchJob(api: Api, id: string, from: number): Promise<Job> {
+  const job = await api.imports.state.query({ id, from });
+  if (job.state !== 'gone') return job;
+  throw new CommandFailed('The gateway was restarted. Repeat the command to resume the import.');
+}
+
+async function withAllEntries(api: Api, id: string, job: Job): Promise<Job> {
+  const entries: Job['entries'][number][] = [];
+  for (;;) {
+    const page = await fetchJob(api, id, entries.length);
+    if (page.entries.length === 0) return { ...job, entries };
+    entries.push(...page.entries);
+  }
+}
+
+const formatPreview = ({ entries, files, counts }: Job): Lines => [
+  entries.map(formatEntry),
+  `${files} files: ${counts.new} new, ${counts['already-known']} already known, ${counts.refused} refused`,
+];
+
+function formatResult({ files, filesBefore, counts, entries }: Job): Lines {
+  const shown = entries.filter(isRejected).slice(0, REJECTIONS_SHOWN);
+  return [
+    filesBefore > 0 && `${filesBefore} files were processed earlier`,
+    `${files} files: ${counts.imported} imported, ${counts['already-known']} already known, ${counts.refused} refused`,
+    shown.map(({ file, note }) => `refused  ${file}  ${note}`),
+    counts.refused > shown.length && `${counts.refused - shown.length} more: use --out FILE`,
+  ];
+}
+
+export const lookupCommand = command({
+  summary: 'Search the key servers for an address',
+  args: { address: arg('ADDRESS') },
+  options: {
+    import: option('ID', 'Import this one of the keys found', ''),
+    reason: reasonRequired('with --import'),
+  },
+  async run(context, { address, import: id, reason }) {
+    if (id) need(reason, 'reason');
+    const results = await context.api.keySearch.find.mutate({ address });
+    if (id) return importFound(context, results, id, reason);
+    const rows = results.flatMap(({ source, problem, keys }) => [
+      ...keys.map(({ entry }) => [source, entry.id ?? '-', entry.name, describeValidity(entry), entry.note]),
+      ...(problem !== '' || keys.length === 0
+        ? [[source, problem ? `no result: ${problem}` : 'none found']]
+        : []),
+    ]);
+    context.print(
+      results,
+      rows.length > 0
+        ? align([['source', 'id', 'for', '', ''], ...rows])
+        : 'No key server is configured for this address.',
+    );
+    const entries = results.flatMap(({ keys }) => keys.map(({ entry }) => entry));
+    // One server may still have a copy of the key from before its revocation.
+    const revoked = new Set(entries.filter((entry) => entry.revoked).map((entry) => entry.id));
+    return entries.some((entry) => !isRejected(entry) && !revoked.has(entry.id) && !isExpired(entry));
+  },
+});
+
+const isExpired = ({ about }: Entry): boolean => (about?.notAfterMs ?? Infinity) <= Date.now();
+
+function describeValidity(entry: Entry): string {
+  if (entry.revoked) return 'revoked';
+  if (!entry.about) return '';
+  if (entry.about.notAfterMs === null) return 'does not expire';
+  return `${isExpired(entry) ? 'expired' : 'until'} ${formatDate(entry.about.notAfterMs)}`;
+}
+
+async function importFound(
+  { api, print }: CommandContext,
+  results: Output<'keySearch.find'>,
+  prefix: string,
+  reason: string,
+): Promise<boolean> {
+  const matches = results
+    .flatMap(({ source, keys }) => keys.map((key) => ({ source, ...key })))
+    .filter(({ entry }) => entry.id?.startsWith(prefix.toLowerCase()));
+  const [match] = matches;
+  if (!match || matches.some(({ entry }) => entry.id !== match.entry.id))
+    throw new CommandFailed(
+      `${match ? 'More than one' : 'No'} key was found whose ID begins with ${prefix}.`,
+    );
+  const { source, base64 } = match;
+  const report = await api.certificates.import.mutate({
+    fileName: source,
+    base64,
+    reason: `found at ${source}: ${reason}`,
+  });
+  print(
+    report,
+    report.entries.map(({ name, outcome, note }) => `${outcome}: ${name}${note && ` (${note})`}`),
+  );
+  return !report.entries.some(isRejected);
+}

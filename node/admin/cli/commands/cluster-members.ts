@@ -1,0 +1,344 @@
+/**
+ * Removing, draining and replacing cluster members.
+ *
+ * The commands only record the request; the cluster carries it out. They then report its progress on standard error, so interrupting them
+ * changes nothing.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
+import type { Api, Output } from '#node/admin/client/api.ts';
+import { uncopiedText } from '#node/admin/features/system/cluster/uncopied-messages.ts';
+import { retryFor } from '#node/platform/ipc/retry.ts';
+import {
+  arg,
+  type CommandContext,
+  type Commands,
+  command,
+  dryRunOptions,
+  flag,
+  need,
+  reason,
+  type Values,
+} from '../core/command.ts';
+import { flatten, indent, type Lines, plural, progressReporter } from '../core/output.ts';
+import { fetchHsmKeys } from './master-key.ts';
+
+type Status = Output<'cluster.status'>;
+type Member = Status['members'][number];
+type Replacement = NonNullable<Status['replacement']>;
+type Target = Pick<Member, 'node' | 'name'>;
+
+const DEPARTURE_POLL_MS = 1000;
+const REPLACEMENT_POLL_MS = 2000;
+const RETRY_MS = 30_000; // The ledger reopens its log when the voters change, and when its gateway is removed.
+
+const member = arg('MEMBER');
+const MEMBER_DETAILS = 'MEMBER is a name or a node ID.';
+const replaceOptions = {
+  withoutDrain: flag('Do not wait for its messages to move to the others'),
+  cancel: flag('Cancel the operation'),
+  ...dryRunOptions,
+};
+const removeOptions = { allowPair: flag('Allow the cluster to shrink to two members'), ...replaceOptions };
+
+export const membershipCommands: Commands = {
+  'cluster drain': command({
+    summary: "Move a gateway's messages to the others, and stop it accepting mail",
+    details: `It stays a member. ${MEMBER_DETAILS}`,
+    args: { member },
+    options: { cancel: flag('Accept mail again'), reason },
+    async run(context, { member, cancel, reason }) {
+      const { api, print } = context;
+      const target = getMember(await api.cluster.status.query(), member);
+      if (cancel) return cancelDeparture(context, target, reason);
+      await api.cluster.drain.mutate({ member: target.node, on: true, reason });
+      await followDeparture(api, target);
+      print(
+        { member: target.node, done: true },
+        `${target.name} has no messages and accepts none, until sealgate cluster drain ${target.name} --cancel --reason TEXT`,
+      );
+    },
+  }),
+
+  'cluster remove': command({
+    summary: 'Drain a member and remove it permanently',
+    details: `The cluster key is replaced. ${MEMBER_DETAILS}`,
+    args: { member },
+    options: removeOptions,
+    run: (context, { member, ...options }) => removeMember(context, member, options),
+  }),
+
+  'cluster leave': command({
+    summary: 'Drain this gateway and remove it from its cluster',
+    options: removeOptions,
+    run: (context, options) => removeMember(context, null, options),
+  }),
+
+  'cluster replace': command({
+    summary: 'Replace a gateway',
+    details: `Prints a join token if the new gateway has not joined yet. ${MEMBER_DETAILS}`,
+    args: { member },
+    options: replaceOptions,
+    async run({ api, print }, { member, withoutDrain, cancel, dryRun, reason }) {
+      const status = await api.cluster.status.query();
+      const warnings = uncopiedWarnings(status, member, withoutDrain);
+      if (dryRun) {
+        const plan = await api.cluster.replacePlan.query({ member });
+        const steps = replacementSteps(plan);
+        return print({ member: plan.node, steps, warnings }, steps, warnings);
+      }
+      need(reason, 'reason');
+      if (cancel) {
+        const { replacement } = status;
+        if (replacement && replacement.node !== member && replacement.name !== member)
+          throw new CommandFailed(`${member} is not being replaced; ${replacement.name} is.`);
+        await api.cluster.endReplacement.mutate({ reason });
+        return print(
+          { cancelled: true },
+          'cancelled: no member is being replaced; completed steps are not undone',
+        );
+      }
+      for (const warning of warnings) console.error(warning);
+      await api.cluster.replace.mutate({ member, withoutDrain, reason });
+      console.error(
+        `${CONTINUES} To see the progress, repeat the command or open the Cluster page; ${cancelHint('replace', member)}`,
+      );
+      await followReplacement(api, reason);
+    },
+  }),
+};
+
+const CONTINUES = 'The cluster continues even if you interrupt this command.';
+
+const cancelHint = (verb: 'drain' | 'replace', name: string): string =>
+  `to cancel: sealgate cluster ${verb} ${name} --cancel --reason TEXT`;
+
+/** Only for idempotent calls. */
+const withRetries = <Result>(call: () => Promise<Result>): Promise<Result> =>
+  retryFor(call, RETRY_MS, () => true);
+
+const findMember = ({ members }: Status, nameOrId: string): Member | undefined =>
+  members.find(({ node, name }) => node === nameOrId || name === nameOrId);
+
+export function getMember(status: Status, nameOrId: string): Member {
+  const member = findMember(status, nameOrId);
+  if (!member) throw new CommandFailed(`There is no member ${nameOrId}: sealgate cluster`);
+  return member;
+}
+
+export const joinCommandLine = (
+  role: string,
+  { address, token }: { address: string; token: string },
+): string => `sealgate ${role === 'witness' ? 'witness' : 'cluster'} join ${address} ${token}`;
+
+async function cancelDeparture(
+  { api, print }: CommandContext,
+  { node, name }: Target,
+  reason: string,
+): Promise<void> {
+  await api.cluster.drain.mutate({ member: node, on: false, reason });
+  print({ member: node, cancelled: true }, `${name} stays a member and accepts mail again`);
+}
+
+/** A null `nameOrId` means this gateway. */
+async function removeMember(
+  context: CommandContext,
+  nameOrId: string | null,
+  { allowPair, withoutDrain, cancel, dryRun, reason }: Values<typeof removeOptions>,
+): Promise<void> {
+  const { api, print } = context;
+  const status = await api.cluster.status.query();
+  const member = getMember(status, nameOrId ?? status.self);
+  const { node } = member;
+  const steps = flatten([removalSteps(member, status, withoutDrain), await hsmKeyWarning(api, member)]);
+  const warnings = uncopiedWarnings(status, node, withoutDrain);
+  if (dryRun) return print({ member: node, steps, warnings }, steps, warnings);
+  need(reason, 'reason');
+  if (cancel) return cancelDeparture(context, member, reason);
+  for (const warning of warnings) console.error(warning);
+  const { leaves } = await api.cluster.takeOut.mutate({
+    member: node,
+    toPair: allowPair,
+    withoutDrain,
+    reason,
+  });
+  if (leaves) await followDeparture(api, member);
+  print(
+    { member: node, steps, done: true },
+    steps,
+    member.isSelf ? 'stop this gateway now; to use it again, let it join again' : 'see: sealgate cluster',
+  );
+}
+
+function removalSteps(
+  { name, node, role, alive, isSelf }: Member,
+  { external }: Status,
+  withoutDrain: boolean,
+): Lines {
+  const isGateway = role !== 'witness';
+  return [
+    isGateway &&
+      (alive === true || isSelf) &&
+      !withoutDrain &&
+      `${name} stops accepting mail and moves its messages to the others`,
+    `${name} (${node}, ${role}) is removed, and can never rejoin under this ID`,
+    external === ''
+      ? 'its vote and its etcd user are removed; no gateway talks to it'
+      : 'no gateway talks to it; remove its user from the external etcd yourself',
+    isGateway && [
+      'the cluster key is replaced, and every stored key is rewrapped',
+      "the cluster's CAs are replaced step by step: sealgate cluster shows the progress",
+    ],
+  ];
+}
+
+/** Skipped for an operator whose roles do not allow listing the keys. */
+async function hsmKeyWarning(api: Api, { name }: Member): Promise<Lines> {
+  const result = await fetchHsmKeys(api).catch(nullIfFailed);
+  const count =
+    result?.keys.filter(({ gateways }) => gateways.length === 1 && gateways[0] === name).length ?? 0;
+  return (
+    count > 0 &&
+    `!  ${plural(count, 'private key is', 'private keys are')} in its HSM alone (sealgate hsm keys); mail waits for them until another gateway has that token`
+  );
+}
+
+/** Warns about messages that exist only on the gateway that is about to be removed. */
+function uncopiedWarnings(status: Status, nameOrId: string, withoutDrain: boolean): string[] {
+  const member = findMember(status, nameOrId);
+  if (!member || member.role === 'witness') return [];
+  const { node, name, alive } = member;
+  const advice =
+    'keep its data directory: sealgate cluster join in that directory hands them back to the cluster';
+  if (alive !== true)
+    return [
+      `!  ${name} cannot be asked for messages without a second copy. If it has any, they are not delivered; ${advice}`,
+    ];
+  const row = status.uncopied.find((one) => one.node === node);
+  if (!row) return [];
+  return indent('!  ', [
+    uncopiedText(row),
+    withoutDrain
+      ? `they are not delivered after ${name} is removed; ${advice}`
+      : `${name} is not removed until they have a copy or have left`,
+  ]);
+}
+
+export function describeDeparture({ name, aim, givenUp, reason }: NonNullable<Status['departure']>): string {
+  if (givenUp !== '') return `!  ${name} accepts mail and stays: ${givenUp}`;
+  return `   ${name} ${aim === 'out' ? 'is being removed from the cluster' : 'is kept drained'} (${reason}); ${cancelHint('drain', name)}`;
+}
+
+/** Resolves once the gateway is removed or, if it is to stay, drained. */
+async function followDeparture(api: Api, target: Target): Promise<void> {
+  const { node, name } = target;
+  console.error(`${CONTINUES} To see the progress: sealgate cluster; ${cancelHint('drain', name)}`);
+  const report = progressReporter();
+  for (; ; await sleep(DEPARTURE_POLL_MS)) {
+    const status = await withRetries(() => api.cluster.status.query());
+    const { members, departure } = status;
+    if (!members.some((member) => member.node === node)) return;
+    if (departure?.node !== node)
+      throw new CommandFailed(`The operation was cancelled: ${name} stays a member.`);
+    throwIfAbandoned(target, status);
+    const drain = await fetchDrain(api, target);
+    report(
+      drain
+        ? describeDrain(name, drain)
+        : `${name} is not responding: it continues when it is back; if it is permanently lost: sealgate cluster remove ${name}`,
+    );
+    if (departure.aim === 'empty' && drain?.draining && drain.left === 0) return;
+  }
+}
+
+const fetchDrain = (api: Api, { node }: Target) =>
+  api.cluster.draining.query({ member: node }).catch(() => null);
+
+function throwIfAbandoned({ node, name }: Target, { departure }: Status): void {
+  if (departure?.node !== node || departure.givenUp === '') return;
+  const alternative =
+    departure.aim === 'out'
+      ? ', or add --without-drain: once it is down, the others deliver its messages, except those without a copy'
+      : '';
+  throw new CommandFailed(
+    `${name} accepts mail again and stays: ${departure.givenUp}. Repeat the command to retry${alternative}.`,
+  );
+}
+
+const describeDrain = (
+  name: string,
+  { left, inLine, queued, held, handedOver, waitsFor }: Output<'cluster.draining'>,
+): string =>
+  `${name}: ${left} messages left (${inLine} being processed, ${queued} in the queue, ${held} quarantined), ${handedOver} handed over${waitsFor && `; ${waitsFor}`}`;
+
+function replacementSteps({ steps, node, name, spare }: Output<'cluster.replacePlan'>): string[] {
+  const texts = {
+    spare: `${spare} has already joined and replaces ${name}`,
+    token: 'a join token is created, and the cluster waits until the new gateway has joined and caught up',
+    out: `${name} (${node}) is removed permanently`,
+    free: `${name} (${node}) is removed; meanwhile one gateway votes, and the other is its standby`,
+    'witness-token': 'a join token is created, and the cluster waits until the new witness has joined',
+    votes: 'the cluster waits until it has as many voters as before',
+  };
+  return steps.map((step) => texts[step]);
+}
+
+export function describeReplacement({ name, reason, now }: Replacement): string {
+  const stage = describeStage(now);
+  return `${name} is being replaced (${reason})${stage && `: ${stage}`}; ${cancelHint('replace', name)}`;
+}
+
+function describeStage(now: Replacement['now']): string {
+  switch (now.stage) {
+    case 'token':
+      return `waiting for the new ${now.joins}`;
+    case 'starts':
+      return `${now.name} has joined and has not started yet`;
+    case 'catches-up':
+      return `${now.name} is catching up, ${now.behind ?? 'all'} events left`;
+    case 'votes':
+      return now.waitsFor || `${now.there} of ${now.count} vote`;
+    case 'remove':
+    case 'done':
+      return '';
+  }
+}
+
+/** Creates a join token when one is needed, and reports each new stage. */
+async function followReplacement(api: Api, reason: string): Promise<void> {
+  const report = progressReporter();
+  let previous: Replacement | null = null;
+  for (; ; await sleep(REPLACEMENT_POLL_MS)) {
+    const status = await withRetries(() => api.cluster.status.query());
+    const { replacement } = status;
+    if (!replacement) return reportEnd(status, previous);
+    const { now } = replacement;
+    if (now.stage === 'token' && previous?.now.stage !== 'token') {
+      const token = await withRetries(() => api.cluster.token.mutate({ role: now.joins, reason }));
+      console.error(`on the new machine: ${joinCommandLine(now.joins, token)}`);
+    }
+    previous = replacement;
+    report(now.stage === 'remove' ? await describeRemoval(api, status, replacement) : describeStage(now));
+  }
+}
+
+async function describeRemoval(api: Api, status: Status, target: Target): Promise<string> {
+  throwIfAbandoned(target, status);
+  const { departure } = status;
+  if (departure !== null && departure.node !== target.node && departure.givenUp === '')
+    return `${target.name} can be removed once ${departure.name} has been drained and removed, or accepts mail again`;
+  const drain = await fetchDrain(api, target);
+  return drain
+    ? describeDrain(target.name, drain)
+    : `${target.name} is not responding: it is removed after a minute`;
+}
+
+/** The replacement is no longer recorded: either it is complete, or someone cancelled it. */
+function reportEnd({ members }: Status, last: Replacement | null): void {
+  const isStillMember = members.some(({ node }) => node === last?.node);
+  const lacksWitness = last?.now.stage === 'token' && !members.some(({ role }) => role === 'witness');
+  if (last === null || isStillMember || lacksWitness)
+    throw new CommandFailed('The replacement was cancelled, or is already complete: sealgate cluster');
+  console.error(`${last.name} has been replaced`);
+}

@@ -1,0 +1,262 @@
+/** `sealgate cluster`: status, creation, joining and disaster recovery. */
+
+import { existsSync } from 'node:fs';
+import { votes } from '#domain/cluster/gateway-role.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
+import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
+import { retryFor } from '#node/platform/ipc/retry.ts';
+import { startCommandOf } from '#node/platform/runtime/unit.ts';
+import {
+  type Commands,
+  command,
+  dryRun,
+  dryRunOptions,
+  flag,
+  need,
+  option,
+  optionalReason,
+  UsageError,
+} from '../core/command.ts';
+import { failOn } from '../core/errors.ts';
+import { joinParameters, readJoinToken } from '../core/join-token.ts';
+import { flatten, formatTime, indent, type Lines, plural, table } from '../core/output.ts';
+import { oneOf } from '../core/values.ts';
+import {
+  describeDeparture,
+  describeReplacement,
+  getMember,
+  joinCommandLine,
+  membershipCommands,
+} from './cluster-members.ts';
+import { upgradeCommand } from './cluster-upgrade.ts';
+
+type Status = Output<'cluster.status'>;
+type Member = Status['members'][number];
+
+const INIT_TIMEOUT_MS = 30_000;
+const ETCD_STOP_TIMEOUT_MS = 10_000; // After that, etcd is killed.
+
+export const commands: Commands = {
+  'cluster status': command({
+    summary: 'Show the members, their roles and their state',
+    details: 'Exits with 1 if the cluster cannot accept changes or has a problem.',
+    async run({ api, print }) {
+      const status = await api.cluster.status.query();
+      print(status, status.mode === 'single' ? 'this gateway is not in a cluster' : formatStatus(status));
+      return status.writable && warningsOf(status).length === 0 && status.divergences.length === 0;
+    },
+  }),
+
+  'cluster init': command({
+    summary: 'Make this gateway the first member of a cluster, keeping its log',
+    options: {
+      external: flag('Use your own etcd, as set in cluster.external'),
+      dryRun,
+      reason: optionalReason,
+    },
+    async run({ api, print, settings }, { external, dryRun, reason }) {
+      const isExternal = settings.cluster.external !== undefined;
+      if (isExternal && !external)
+        throw new UsageError(
+          'sealgate.yaml names an external etcd (cluster.external): pass --external, or remove the setting',
+        );
+      if (external && !isExternal)
+        throw new UsageError(
+          '--external needs cluster.external in sealgate.yaml (endpoints, ca, clientCertificate, key, prefix)',
+        );
+      const plan = await api.cluster.plan.query();
+      if (dryRun) return print({ plan }, plan);
+      await api.cluster.init.mutate({ reason });
+      print(
+        { plan, done: true },
+        'this gateway is a cluster now; add members with: sealgate cluster token',
+        plan,
+      );
+    },
+  }),
+
+  'cluster token': command({
+    summary: 'Create a single-use join token, valid for an hour',
+    options: {
+      role: option(
+        oneOf(['auto', 'voter', 'gateway', 'standby', 'witness'], 'ROLE'),
+        'auto, voter, gateway, standby or witness',
+        'auto',
+      ),
+      reason: optionalReason,
+    },
+    async run({ api, layout, print }, input) {
+      // In a script that has just run `cluster init`, the ledger may not have reopened in cluster mode yet.
+      const isStarting = ({ message }: Error): boolean =>
+        message.includes('not a member of a cluster') && existsSync(layout.clusterFile);
+      const result = await retryFor(() => api.cluster.token.mutate(input), INIT_TIMEOUT_MS, isStarting);
+      const { members } = await api.cluster.status.query();
+      print(
+        result,
+        joinCommandLine(input.role, result),
+        `valid once, until ${formatTime(result.expiresAtMs)}; anyone who has it can join, so do not send it unencrypted`,
+        quorumAdvice(input.role, members),
+      );
+    },
+  }),
+
+  'cluster join': command({
+    summary: 'Add this gateway, which must be stopped, to a cluster',
+    ...joinParameters,
+    async run({ layout, settings, print }, input) {
+      const token = await readJoinToken(input);
+      if (await isListening({ path: layout.ledgerSocket }))
+        throw new CommandFailed(
+          'The gateway in this data directory is running. Stop it, join, then start it again.',
+        );
+      const result = await failOn([ClusterError], () =>
+        joinCluster({ settings, layout, address: input.address, token, nowMs: Date.now }),
+      );
+      const { node, role, members, movedTo, messages } = result;
+      print(
+        result,
+        `${node} is a member as ${role}: ${members.join(', ')}`,
+        !!movedTo && `the previous data of this gateway is kept in ${movedTo}`,
+        messages > 0 &&
+          `it has ${plural(messages, 'undelivered message')}: after the start it drops those that the cluster took over, and delivers the others`,
+        `start it now: ${startCommandOf(layout.root)}; it catches up with the others first`,
+      );
+    },
+  }),
+
+  ...membershipCommands,
+
+  'cluster upgrade': upgradeCommand,
+
+  'cluster recover': command({
+    summary: 'Continue on this gateway after the majority is permanently lost',
+    details:
+      'The members that you name can never rejoin. Name `none` if no member is lost, as when an external etcd has lost its data.',
+    options: {
+      confirmDead: option('MEMBER,…', 'Members that are permanently lost; required unless --cancel is given'),
+      cancel: flag('Cancel the recovery'),
+      ...dryRunOptions,
+    },
+    async run({ api, print }, { confirmDead, cancel, dryRun, reason }) {
+      if (cancel) {
+        await api.cluster.recover.mutate({ confirmDead: [], cancel, reason: need(reason, 'reason') });
+        return print({ cancelled: true }, 'cancelled: this gateway waits for the majority again');
+      }
+      const names = confirmDead === 'none' ? [] : need(confirmDead, 'confirm-dead').split(',');
+      const status = await api.cluster.status.query();
+      const members = names.map((name) => getMember(status, name));
+      const dead = members.map(({ node }) => node);
+      const steps = recoverySteps(status, members);
+      if (dryRun) return print({ dead, steps }, steps);
+      await api.cluster.recover.mutate({ confirmDead: dead, reason: need(reason, 'reason') });
+      print({ dead, steps, done: true }, steps, 'see: sealgate cluster');
+    },
+  }),
+
+  'cluster stop-etcd': command({
+    summary: 'Stop the etcd of this stopped gateway, or of a witness',
+    details: 'Its vote is missing until the next start.',
+    async run({ layout, print }) {
+      const file = readClusterFile(layout);
+      if (!file) throw new CommandFailed('This data directory does not belong to a cluster member.');
+      if (await isListening({ path: layout.ledgerSocket }))
+        throw new CommandFailed(
+          'The gateway in this data directory is running and would restart etcd. Stop it first.',
+        );
+      const stopped = await stopEtcd(etcdFolder(layout, file.generation), ETCD_STOP_TIMEOUT_MS);
+      print({ stopped }, stopped ? 'etcd has stopped' : 'etcd was not running');
+    },
+  }),
+};
+
+const warningsOf = ({ members, warnings }: Status): string[] => [
+  ...members
+    .filter(({ alive, isSelf }) => alive === false && !isSelf)
+    .map(({ name }) => `${name} is not responding: start it again, or replace it`),
+  ...warnings,
+];
+
+const megabytes = (bytes: number): string => (bytes / 1024 / 1024).toFixed(1);
+
+function formatStatus(status: Status): Lines {
+  const {
+    clusterId,
+    generation,
+    members,
+    external,
+    writable,
+    reason,
+    room: storage,
+    departure,
+    replacement,
+  } = status;
+  return [
+    `cluster ${clusterId}, generation ${generation}`,
+    table(members, {
+      name: (m) => (m.isSelf ? `${m.name} (here)` : m.name),
+      node: (m) => m.node,
+      role: (m) => m.role,
+      site: (m) => m.site || '-',
+      state: (m) => (m.alive === null ? '-' : m.alive ? 'up' : 'down'),
+      position: (m) => m.position,
+      behind: (m) => m.behind,
+      etcd: ({ engine: etcd }) =>
+        etcd &&
+        `${etcd.state}${etcd.leader ? ', leader' : ''}${etcd.version ? `, etcd ${etcd.version}` : ''}`,
+      '': (m) => (m.spoolOwner === m.node ? '' : `mail taken over by ${m.spoolOwner}`),
+    }),
+    external !== '' && `database: ${external}`,
+    writable ? 'changes can be made' : `!! no changes can be made: ${reason}`,
+    storage &&
+      `etcd holds the events after ${storage.floor} up to ${storage.head}: ${megabytes(storage.bytes)} MB of ${megabytes(storage.quotaBytes)} MB`,
+    departure && describeDeparture(departure),
+    indent('   ', [replacement && describeReplacement(replacement), status.progress]),
+    indent('!  ', warningsOf(status)),
+    indent('   ', status.advice),
+    status.divergences.map(
+      (one) =>
+        `!  ${one.node} kept ${one.events} events of generation ${one.generation} from position ${one.from} on, outside the log`,
+    ),
+  ];
+}
+
+/** Two members cannot form a majority after a failure, so explain what the second and third machines add. */
+function quorumAdvice(role: string, members: readonly Member[]): Lines {
+  if (members.filter(votes).length !== 1 || role === 'gateway') return null;
+  const standby = members.find((member) => member.role !== 'voter' && member.role !== 'witness');
+  if (role === 'witness')
+    return standby
+      ? `with the witness, ${standby.name} also votes: the cluster then accepts changes while one of the three is down`
+      : 'add the second gateway first (sealgate cluster token): one gateway and a witness tolerate no failure';
+  if (standby)
+    return `with it and ${standby.name}, three members vote: the cluster then accepts changes while one is down`;
+  return [
+    'the second gateway becomes a standby: it receives every change before that is committed; if the first one is lost,',
+    'mail keeps flowing, and one command on the standby allows changes again: sealgate cluster recover',
+    'with a third machine, failover is automatic: sealgate cluster token --role witness, or a third gateway',
+  ];
+}
+
+function recoverySteps(
+  { members, generation, writable, external }: Status,
+  dead: readonly Member[],
+): string[] {
+  const isEmbedded = external === '';
+  return flatten([
+    dead.map(({ name, node }) => `${name} (${node}) is declared dead, and can never rejoin under this ID`),
+    `generation ${generation + 1} begins here, from the longest log of the gateways that respond`,
+    isEmbedded &&
+      members.some(({ isSelf, role }) => isSelf && role === 'voter') &&
+      "any later events in this gateway's etcd are first read from a copy of its data",
+    isEmbedded
+      ? 'this gateway is the only voter; the surviving gateways follow it; members that join later add voters'
+      : 'the external etcd gets the keys of the new generation; those of the old one stay as they are',
+    writable && '!! the cluster can make changes: this would be refused',
+  ]);
+}

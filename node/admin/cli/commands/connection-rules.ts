@@ -1,0 +1,243 @@
+/** `sealgate connection-rules`: which clients may connect over SMTP, and within which limits. */
+
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Api, Output } from '#node/admin/client/api.ts';
+import { readWrittenText } from '#node/platform/config/written-text.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  dryRunOptions,
+  flag,
+  need,
+  option,
+  reason,
+  required,
+  UsageError,
+} from '../core/command.ts';
+import { formatProblem, formatTime, plural, printable, singleLines, table } from '../core/output.ts';
+import { decimal, defined, orNull, unchecked, valueType } from '../core/values.ts';
+
+type Limit = Output<'door.state'>['limits'][number];
+
+export const formatLimit = (value: Limit['value']): string =>
+  typeof value === 'object' && value !== null
+    ? Object.entries(value)
+        .map(([check, action]) => `${check}: ${action}`)
+        .join(', ')
+    : String(value ?? '-');
+
+/** Null resets the limit. NaN must not get through, because JSON would turn it into null. */
+const limit = (description: string, factor = 1) =>
+  option(
+    valueType('N|default', (text, label) => {
+      if (text === 'default') return null;
+      if (!/^\d+(\.\d+)?$/.test(text))
+        throw new UsageError(`${text} is not a number; use \`default\` for the value in sealgate.yaml`);
+      return decimal.parse(text, label) * factor;
+    }),
+    description,
+  );
+
+const dnsCheck = (subject: string) =>
+  option(
+    valueType('ACTION', (text, label) => {
+      const action = (['off', 'later', 'refuse'] as const).find(
+        (one) => one === (text === 'default' ? 'off' : text),
+      );
+      if (!action) throw new CommandFailed(`${label} must be one of off, later, refuse`);
+      return action;
+    }),
+    `DNS check of ${subject}: off, later (450) or refuse (550)`,
+  );
+
+const LIMIT_OPTIONS: Readonly<Record<string, string>> = {
+  sizeBytesMax: '--size-mb',
+  recipientsMax: '--recipients',
+  connectionsMax: '--connections',
+  connectionsPerPeerMax: '--connections-per-client',
+  idleTimeoutMs: '--idle-seconds',
+  receivedLinesMax: '--hops',
+  sessionLog: '--session-log',
+};
+
+const DNS_CHECKS = {
+  peerName: 'the client address has a forward-confirmed name',
+  heloName: 'the EHLO name exists',
+  senderDomain: "the sender's domain can receive mail",
+  recipientDomain: "the recipient's domain can receive mail",
+};
+
+export const commands: Commands = {
+  'connection-rules show': command({
+    summary: 'Print the connection rules as YAML',
+    supportsAt: true,
+    async run({ api, print }) {
+      const state = await api.door.state.query(); // legacy name
+      print(state, state.source.trimEnd() || '# no rules: any client that can reach a listener may connect');
+    },
+  }),
+
+  'connection-rules set': command({
+    summary: 'Replace the connection rules with those in a YAML file',
+    details: 'Stops if the new rules would have rejected mail received in the last 7 days.',
+    args: { file: arg('FILE') },
+    options: { force: flag('Save the rules even if they would have rejected recent mail'), ...dryRunOptions },
+    async run({ api, print }, { file, force, dryRun, reason }) {
+      const result = await api.door.setRules.mutate({
+        // legacy name
+        source: readWrittenText(file).text,
+        dryRun,
+        anyway: force,
+        reason: dryRun ? 'dry run' : need(reason, 'reason'),
+      });
+      const { done, problems, missed } = result;
+      const isClean = problems.length + missed.length === 0;
+      print(
+        result,
+        problems.map((problem) => formatProblem(file, problem)),
+        missed.length > 0 && [
+          'These messages from the last 7 days would have been rejected:',
+          missed.map(({ peer, listener, rule, refusal, mails, lastAtMs }) =>
+            printable(
+              `  ${peer} on ${listener}: ${plural(mails, 'message')}, most recently ${formatTime(lastAtMs)} UTC; the rule "${rule}" would reply: ${refusal}`,
+            ),
+          ),
+          !done && !dryRun && 'Nothing was changed. To save the rules anyway, add --force.',
+        ],
+        done ? 'done; the rules take effect within a second' : isClean && 'no problems found',
+      );
+      return done || isClean;
+    },
+  }),
+
+  'connection-rules explain': command({
+    summary: 'Show which rule matches a client, and the replies it would get',
+    supportsAt: true,
+    options: {
+      peer: required('ADDRESS', 'IP address of the client'),
+      listener: option('NAME', 'Listener that it connects to'),
+      from: option('ADDRESS', 'Envelope sender; "<>" for a bounce'),
+      to: option('ADDRESS', 'Envelope recipient'),
+      port: option('N', 'Local port'),
+      local: option('ADDRESS', 'Local IP address'),
+      tls: flag('The client uses TLS'),
+      file: option('FILE', 'Use the rules in this file instead of the saved ones'),
+    },
+    async run({ api, print }, { peer, listener, from, to, port, local, tls, file }) {
+      const results = await api.door.explain.mutate({
+        // legacy name
+        peer,
+        listener,
+        localAddress: local,
+        localPort: port === undefined ? undefined : Number(port),
+        sender: from === '<>' ? '' : from,
+        recipient: to,
+        isSecure: tls,
+        source: file === undefined ? undefined : readWrittenText(file).text,
+      });
+      print(
+        results,
+        results.map(({ listener, zone, rule, steps, dns }) =>
+          singleLines(
+            `${listener} (${zone}): ${rule ? `the rule "${rule.name}" applies` : 'no rule matches'}`,
+            steps.map(
+              ({ step, refusal }) =>
+                `  ${step === 'connect' ? 'connection' : step}: ${refusal ? `rejected, ${refusal}` : 'accepted'}`,
+            ),
+            dns.map(
+              ({ check, then }) =>
+                `  DNS check that ${DNS_CHECKS[check]}; if not: ${then === 'later' ? '450' : '550'}`,
+            ),
+          ),
+        ),
+      );
+    },
+  }),
+
+  'connection-rules rejected': command({
+    summary: 'List recently rejected connections, commands and messages',
+    async run({ api, print }) {
+      const rows = await api.door.refused.query(); // legacy name
+      print(
+        rows,
+        table(rows, {
+          time: (r) => formatTime(r.atMs),
+          client: (r) => r.peer,
+          listener: (r) => r.listener,
+          'sender or command': (r) => r.sender,
+          recipient: (r) => r.recipient,
+          reply: (r) => r.reply,
+          rule: (r) => r.rule,
+        }),
+      );
+    },
+  }),
+
+  'connection-rules limits': command({
+    summary: 'Show the limits for all connections, and where each is set',
+    supportsAt: true,
+    async run({ api, print }) {
+      const { limits } = await api.door.state.query(); // legacy name
+      print(
+        limits,
+        table(limits, {
+          limit: (l) => l.name,
+          value: (l) => formatLimit(l.value),
+          'set in': (l) => (l.from === 'log' ? 'event log' : 'sealgate.yaml'),
+          'in sealgate.yaml': (l) => formatLimit(l.inSettings),
+          'to change': (l) => LIMIT_OPTIONS[l.name] ?? '--dns-*',
+        }),
+      );
+    },
+  }),
+
+  'connection-rules set-limits': command({
+    summary: 'Change the limits for all connections, without a restart',
+    details: '`default` restores the value in sealgate.yaml.',
+    options: {
+      sizeMb: limit('Maximum message size in MB', 1024 * 1024),
+      recipients: limit('Maximum number of recipients per message'),
+      connections: limit('Maximum number of connections'),
+      connectionsPerClient: limit('Maximum number of connections per client'),
+      idleSeconds: limit('Idle timeout', 1000),
+      hops: limit('Maximum number of Received header fields'),
+      sessionLog: option(
+        orNull(unchecked(['none', 'sessions', 'commands']), 'default'),
+        'How much of each SMTP session is logged',
+      ),
+      dnsClient: dnsCheck('the client'),
+      dnsHelo: dnsCheck('the EHLO name'),
+      dnsSender: dnsCheck('the sender'),
+      dnsRecipient: dnsCheck('the recipient'),
+      reason,
+    },
+    async run({ api, print }, input) {
+      const dns = defined({
+        peerName: input.dnsClient,
+        heloName: input.dnsHelo,
+        senderDomain: input.dnsSender,
+        recipientDomain: input.dnsRecipient,
+      });
+      const limits = defined({
+        sizeBytesMax: input.sizeMb,
+        recipientsMax: input.recipients,
+        connectionsMax: input.connections,
+        connectionsPerPeerMax: input.connectionsPerClient,
+        idleTimeoutMs: input.idleSeconds,
+        receivedLinesMax: input.hops,
+        sessionLog: input.sessionLog,
+        dns: Object.keys(dns).length > 0 ? { ...(await currentDnsChecks(api)), ...dns } : undefined,
+      });
+      if (Object.keys(limits).length === 0) throw new UsageError('at least one limit is required');
+      await api.door.setLimits.mutate({ limits, reason: input.reason }); // legacy name
+      print({ done: true }, 'done; the limits take effect within a second');
+    },
+  }),
+};
+
+async function currentDnsChecks(api: Api) {
+  const { limits } = await api.door.state.query(); // legacy name
+  const value = limits.find(({ name }) => name === 'dns')?.value;
+  return typeof value === 'object' ? value : null;
+}

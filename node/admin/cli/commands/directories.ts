@@ -1,0 +1,304 @@
+/** `sealgate directories`: LDAP directories that the gateway synchronises with. */
+
+import {
+  type DirectorySettings,
+  directoryKey,
+  directoryLookupSchema,
+  directorySchema,
+  endsRule,
+  type HaltReason,
+} from '#domain/users/directories.ts';
+import type { Api, Output } from '#node/admin/client/api.ts';
+import {
+  arg,
+  type CommandContext,
+  type Commands,
+  command,
+  flag,
+  option,
+  optionalArg,
+  reason,
+  UsageError,
+} from '../core/command.ts';
+import {
+  flatten,
+  formatTime,
+  indent,
+  joinNames,
+  type Lines,
+  plural,
+  sampleLines,
+  singleLines,
+  table,
+} from '../core/output.ts';
+import { decimal, defined, unchecked, valueType, yesNo } from '../core/values.ts';
+import { directoryOptions, mergeDirectory, splitNames } from './directory-settings.ts';
+import { formatImport, formatPublication, formatReferrals } from './users-import.ts';
+
+type Directory = Output<'directories.list'>[number];
+type SyncPreview = Output<'directories.preview'>;
+
+const name = arg('NAME');
+const serverUrls = valueType('SERVER,…', (text) =>
+  splitNames(text).map((server) => server.replace(/\/$/, '')),
+);
+
+async function findSettings(api: Api, name: string): Promise<DirectorySettings | undefined> {
+  const rows = await api.directories.list.query();
+  return rows.find(({ settings }) => directoryKey(settings.name) === directoryKey(name))?.settings;
+}
+
+async function getSettings(api: Api, name: string): Promise<DirectorySettings> {
+  const settings = await findSettings(api, name);
+  if (!settings) throw new UsageError(`there is no directory ${name}. See: sealgate directories`);
+  return settings;
+}
+
+async function saveSettings(
+  { api, print }: CommandContext,
+  settings: DirectorySettings,
+  reason: string,
+): Promise<void> {
+  await api.directories.set.mutate({ settings, reason });
+  const { name, user, startTls, servers } = settings;
+  const rows = await api.directories.list.query();
+  print(
+    { name },
+    `set: ${name}. Next: sealgate directories test ${name}, then sealgate directories preview ${name}`,
+    rows.some((row) => row.settings.name === name && !row.isStarted) &&
+      `it is not read until you confirm: sealgate directories sync ${name} --yes --reason TEXT`,
+    user !== null &&
+      !startTls &&
+      servers.some((server) => server.startsWith('ldap:')) &&
+      'the password crosses the network unencrypted: use ldaps://, or --start-tls',
+  );
+}
+
+export const commands: Commands = {
+  'directories list': command({
+    summary: 'List directories and their synchronisation state',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.directories.list.query();
+      print(
+        rows,
+        rows.length === 0
+          ? 'No directories are configured. See: sealgate directories add --help'
+          : table(rows, {
+              name: (r) => r.settings.name,
+              servers: (r) => r.settings.servers.join(' '),
+              every: (r) => `${r.settings.everyMinutes} min`,
+              seats: (r) => r.settings.seats && r.seats,
+              read: (r) => formatTime(r.readAtMs),
+              state: describeState,
+            }),
+      );
+      return rows.every(({ condition }) => condition.kind === 'well' && condition.unwritten === undefined);
+    },
+  }),
+
+  'directories add': command({
+    summary: 'Add a directory',
+    details:
+      'SERVER is a URL such as ldaps://dc1.example.org. Nothing is imported until you confirm it with `directories sync`.',
+    args: { name, servers: arg(serverUrls) },
+    options: directoryOptions,
+    async run(context, input) {
+      const { name, servers } = input;
+      if (await findSettings(context.api, name))
+        throw new UsageError(`the directory ${name} already exists. See: sealgate directories update`);
+      const defaults = directorySchema.safeParse({ name, servers });
+      if (!defaults.success) throw new UsageError('SERVER must look like ldaps://dc1.example.org');
+      await saveSettings(context, mergeDirectory(defaults.data, input), input.reason);
+    },
+  }),
+
+  'directories update': command({
+    summary: 'Change the given settings of a directory',
+    args: { name, servers: optionalArg(serverUrls) },
+    options: directoryOptions,
+    async run(context, input) {
+      const current = await getSettings(context.api, input.name);
+      await saveSettings(
+        context,
+        mergeDirectory({ ...current, servers: input.servers ?? current.servers }, input),
+        input.reason,
+      );
+    },
+  }),
+
+  'directories test': command({
+    summary: 'Test the connection to each server',
+    args: { name },
+    async run({ api, print }, { name }) {
+      const result = await api.directories.test.mutate({ settings: await getSettings(api, name) });
+      const { servers, people: users, groups, notAsked } = result;
+      print(
+        result,
+        singleLines(
+          servers.map(
+            ({ server, finding, detail }) => `${server}  ${FINDINGS[finding]}${detail && ` (${detail})`}`,
+          ),
+          users.length > 0 && [
+            'Some of its users:',
+            users.map(({ address, isDisabled }) => `  ${address}${isDisabled ? ' (account disabled)' : ''}`),
+          ],
+          groups.length > 0 && `Some of its groups: ${joinNames(groups)}`,
+          formatReferrals(notAsked),
+        ),
+      );
+      return servers.every(({ finding }) => finding === 'well');
+    },
+  }),
+
+  'directories preview': command({
+    summary: 'Show what a synchronisation would change',
+    args: { name },
+    async run({ api, print }, { name }) {
+      const preview = await api.directories.preview.mutate({ name });
+      const { isStarted, halts } = preview;
+      print(
+        preview,
+        formatSync(preview),
+        singleLines(indent('HALTED  ', halts.map(describeHalt))),
+        endsRule(halts) &&
+          'Change the rule first: mail that it protects now may otherwise leave unencrypted.',
+        `Nothing has been changed. To apply it: sealgate directories sync ${name}${isStarted && halts.length === 0 ? '' : ' --yes'} --reason TEXT`,
+      );
+      return halts.length === 0;
+    },
+  }),
+
+  'directories sync': command({
+    summary: 'Synchronise a directory now',
+    args: { name },
+    options: { yes: flag('Confirm the preview; required the first time and after a halt'), reason },
+    async run({ api, print }, { yes, ...input }) {
+      const result = await api.directories.sync.mutate({ ...input, confirmed: yes });
+      print(result, formatSync(result), 'synchronised');
+      return !result.published?.refused.count;
+    },
+  }),
+
+  'directories lookup': command({
+    summary: 'Choose whether unknown users are looked up while a message is processed',
+    args: { name, state: arg(yesNo) },
+    options: {
+      partners: option('DOMAIN,…|none', 'Also look up these external domains or addresses'),
+      cacheMinutes: option(decimal, 'How long a result is cached'),
+      lastKnownHours: option(decimal, 'How long the last result is used during an outage'),
+      waitMinutes: option(decimal, 'How long a message waits during an outage'),
+      ifUnavailable: option(
+        unchecked(['hold', 'strictest']),
+        'Then quarantine the message, or apply the strictest rule',
+      ),
+      reason,
+    },
+    async run(
+      { api, print },
+      { name, state, partners, cacheMinutes, lastKnownHours, waitMinutes, ifUnavailable, reason },
+    ) {
+      const current = await getSettings(api, name);
+      const changes = defined({
+        answerMinutes: cacheMinutes,
+        lastKnownHours,
+        waitMinutes,
+        partners: partners === 'none' ? [] : partners?.split(',').map((one) => one.trim()),
+        otherwise: ifUnavailable,
+      });
+      const result = state ? directoryLookupSchema.safeParse({ ...current.lookup, ...changes }) : null;
+      const issue = result?.error?.issues[0];
+      if (issue) throw new UsageError(`${issue.path.join('.')}: ${issue.message}`);
+      const lookup = result?.data ?? null;
+      await api.directories.set.mutate({ settings: { ...current, lookup }, reason });
+      print({ name, lookup }, `on-demand lookup is ${state ? 'on' : 'off'}`);
+    },
+  }),
+
+  'directories remove': command({
+    summary: 'Stop synchronising; users, seats and lists are kept',
+    args: { name },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.directories.remove.mutate(input);
+      print({ name: input.name }, 'removed');
+    },
+  }),
+};
+
+const describeHalt = ({ what, name, before, after }: HaltReason): string =>
+  what === 'rule' ? `no user would match the rule ${name}` : `${what} ${name}: ${before} → ${after}`;
+
+function describeState({ settings, isStarted, condition }: Directory): string {
+  if (!isStarted) return 'not read until you confirm its preview (sync --yes)';
+  if (condition.kind === 'silent')
+    return `unavailable since ${formatTime(condition.since)}: ${condition.why}`;
+  if (condition.kind === 'halted')
+    return `halted: ${flatten([condition.reasons.map(describeHalt), endsRule(condition.reasons) && 'change the rule first']).join('; ')}`;
+  const { unwritten, doubts } = condition;
+  const state = unwritten === undefined ? 'ok' : `read, but certificates cannot be written: ${unwritten}`;
+  return doubts === undefined
+    ? state
+    : `${state}; ${plural(doubts, 'member')} in doubt: sealgate directories preview ${settings.name}`;
+}
+
+const FINDINGS: Readonly<Record<Output<'directories.test'>['servers'][number]['finding'], string>> = {
+  well: 'ok',
+  'no-such-name': "host not found: check the spelling, and this machine's DNS server",
+  'not-allowed': 'its address is private: allow it with fetch.allowPrivate in sealgate.yaml',
+  'no-connection': 'cannot connect: check the port (ldaps 636, ldap 389) and the firewall',
+  certificate:
+    'its certificate is not trusted: give your CA with --ca-file, and use the host name in the certificate',
+  'sign-in': 'authentication failed: check --user and --password-file',
+  base: 'the search base does not exist: check --base',
+  nobody: 'no users were found: check --base, --filter and the permissions of the bind user',
+  other: 'the server refused the request',
+};
+
+const SKIP_REASONS = {
+  'other-address': 'it is for another address',
+  'shared-address': 'its entry shares the primary address with another one',
+  'no-encryption': 'it is not for encrypting mail',
+  expired: 'it has expired',
+  distrusted: 'it or its CA is distrusted or revoked',
+  'weak-key': 'its key is too weak, or of an unknown type',
+  unreadable: 'it cannot be read',
+};
+
+const formatSync = ({
+  people: users,
+  groups,
+  seats,
+  certificates,
+  published,
+  notAsked,
+}: SyncPreview): Lines =>
+  singleLines(
+    formatImport(users),
+    groups && formatImport(groups),
+    seats && [
+      `Seats: ${plural(seats.size, 'user')}; ${seats.given.count} new, ${seats.renamed.count} renamed, ${seats.retired.count} retired`,
+      sampleLines(seats.given, 'seat'),
+      sampleLines(seats.renamed, 'renamed', ({ from, to }) => `${from} → ${to}`),
+      sampleLines(seats.retired, 'retired'),
+      sampleLines(seats.operators, 'managed by operators or another directory'),
+      seats.emptyGroups.map(
+        (group) =>
+          `the group ${group} is empty: check its spelling (in --seats, put ; after a name that contains a comma)`,
+      ),
+      seats.strangers > 0 &&
+        `${plural(seats.strangers, 'user is', 'users are')} in none of your mail domains. See: sealgate domains`,
+    ],
+    certificates && [
+      `Mail client certificates: ${plural(certificates.size, 'user')}; ${certificates.taken.count} new or changed, ${certificates.gone.count} removed`,
+      sampleLines(certificates.taken, 'certificate'),
+      sampleLines(certificates.gone, 'certificate removed'),
+      sampleLines(
+        certificates.passedOver,
+        'not used',
+        ({ address, why }) => `${address}: ${SKIP_REASONS[why]}`,
+      ),
+    ],
+    published && ['Certificates of the gateway in the directory:', formatPublication(published)],
+    formatReferrals(notAsked),
+  );

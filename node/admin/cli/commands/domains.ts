@@ -1,0 +1,127 @@
+/** `sealgate domains`: mail domains and their shared keys. */
+import { arg, type Commands, command, option, optionalReason, reason } from '../core/command.ts';
+import { formatTime, table } from '../core/output.ts';
+import { technology, unchecked, yesNo } from '../core/values.ts';
+import { fetchSharedRuleWarnings } from './organisations.ts';
+
+const domain = arg('DOMAIN');
+
+export const commands: Commands = {
+  'domains list': command({
+    summary: 'List mail domains',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.people.domains.query();
+      print(
+        rows,
+        table(rows, {
+          domain: (r) => r.domain,
+          users: (r) => r.people,
+          language: (r) => r.language,
+          recipients: (r) => r.recipientCheck,
+          keys: (r) => (r.published === null ? '-' : r.published ? 'published' : 'not published'),
+          since: (r) => formatTime(r.sinceMs),
+        }),
+      );
+    },
+  }),
+
+  'domains add': command({
+    summary: 'Add a mail domain',
+    details: 'Its users are added automatically with their first message.',
+    args: { domain },
+    options: { organisation: option('NAME', 'Organisation that owns the domain'), reason: optionalReason },
+    async run({ api, print }, input) {
+      await api.people.addDomain.mutate(input);
+      print(
+        { domain: input.domain },
+        'added',
+        input.organisation !== undefined && (await fetchSharedRuleWarnings(api, input.organisation)),
+      );
+    },
+  }),
+
+  'domains remove': command({
+    summary: 'Remove a mail domain and stop accepting incoming mail for it',
+    args: { domain },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.people.removeDomain.mutate(input);
+      print({ domain: input.domain }, 'removed');
+    },
+  }),
+
+  'domains language': command({
+    summary: "Set the language of notices and reports to a domain's users",
+    args: { domain, language: arg(unchecked(['en', 'de', 'nl', 'fr'])) },
+    options: { reason: optionalReason },
+    async run({ api, print }, { reason, ...change }) {
+      await api.people.setDomainLanguage.mutate({ ...change, reason });
+      print(change, 'changed');
+    },
+  }),
+
+  'domains recipients': command({
+    summary: 'Choose how recipients of incoming mail are verified',
+    details:
+      '`mail-server` accepts the addresses that your mail server knows, `people` accepts the users of this gateway, and `none` accepts any address.',
+    args: { domain, check: arg(unchecked(['mail-server', 'people', 'none'])) },
+    options: { reason: optionalReason },
+    async run({ api, print }, { reason, ...change }) {
+      await api.people.setRecipientCheck.mutate({ ...change, reason });
+      print(change, 'changed');
+    },
+  }),
+
+  'domains publish': command({
+    summary: "Choose whether the key server publishes the users' public keys",
+    args: { domain, published: arg(yesNo) },
+    options: { reason: optionalReason },
+    async run({ api, print }, { reason, ...change }) {
+      await api.people.setPublished.mutate({ ...change, reason });
+      print(change, 'changed');
+    },
+  }),
+
+  'domains keys': command({
+    summary: 'List domain keys and the company key',
+    details: 'Domain keys sign and decrypt for a whole mail domain. The company key certifies other keys.',
+    supportsAt: true,
+    async run({ api, print }) {
+      const result = await api.domainKeys.list.query();
+      const owners = [
+        ...result.domains,
+        ...(result.company ? [{ domain: '(company)', keys: [result.company] }] : []),
+      ];
+      const rows = owners.flatMap(({ domain, keys }) => keys.map((key) => ({ ...key, domain })));
+      print(
+        result,
+        table(rows, {
+          domain: (r) => r.domain,
+          id: (r) => r.id,
+          expires: (r) => (r.endsAtMs === null ? 'never' : formatTime(r.endsAtMs)),
+        }),
+      );
+    },
+  }),
+
+  'domains renew-keys': command({
+    summary: 'Create new domain keys; the old ones still decrypt',
+    args: { domain },
+    options: { technology: option(technology, 'Type of key', 'smime'), reason },
+    async run({ api, print }, input) {
+      const ids = await api.domainKeys.renew.mutate(input);
+      print(ids, ids);
+    },
+  }),
+
+  'domains retire-keys': command({
+    summary: 'Stop signing with and publishing domain keys; they still decrypt',
+    args: { domain },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.domainKeys.retire.mutate(input);
+      print({ domain: input.domain }, 'retired');
+    },
+  }),
+};

@@ -1,0 +1,205 @@
+/** `sealgate profiles` and `reissue`: how user certificates are issued, and reissuing them in bulk. */
+
+import type { Input, Output } from '#node/admin/client/api.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  flag,
+  need,
+  option,
+  reason,
+  UsageError,
+  type Values,
+} from '../core/command.ts';
+import { formatTime, plural, table } from '../core/output.ts';
+import { digits, unchecked } from '../core/values.ts';
+
+type Profile = Input<'issuance.setProfile'>['profile'];
+type ReissuePlan = Input<'issuance.beginReissue'>;
+
+const DEFAULT_PROFILE: Output<'issuance.profiles'>[number]['profile'] = {
+  validityDays: 730,
+  key: 'rsa-3072',
+  certificates: 'two',
+  organization: null,
+};
+
+const domain = arg("DOMAIN|'*'");
+const perMinute = option(digits, 'Number of users per minute');
+const scopeOptions = {
+  domain: option('DOMAIN', 'Only the users of this domain'),
+  ca: option('ID', 'Only certificates issued by this CA'),
+};
+
+function parseScope({ domain, ca }: Values<typeof scopeOptions>): ReissuePlan['scope'] {
+  if (domain && ca) throw new UsageError('give either --domain or --ca, not both');
+  if (domain) return { kind: 'domain', domain };
+  return ca ? { kind: 'authority', authorityId: ca } : { kind: 'all' };
+}
+
+export const commands: Commands = {
+  'profiles list': command({
+    summary: 'List certificate profiles by mail domain; * covers all others',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.issuance.profiles.query();
+      print(
+        rows,
+        table(
+          rows.map(({ domain, profile }) => ({ domain, ...profile })),
+          {
+            domain: (p) => p.domain,
+            'valid for': (p) => `${p.validityDays} days`,
+            key: (p) => p.key,
+            certificates: (p) => p.certificates,
+            'post-quantum': (p) => p.postQuantum,
+            organisation: ({ organization: o }) => o && `${o.name} (${o.identifier})`,
+          },
+        ),
+      );
+    },
+  }),
+
+  'profiles set': command({
+    summary: 'Change the given settings for new certificates',
+    args: { domain },
+    options: {
+      days: option(digits, 'Validity period'),
+      key: option('TYPE', 'Key type, such as rsa-3072 or p-256'),
+      certificates: option(
+        unchecked(['one', 'two']),
+        'One certificate per user, or separate ones for signing and encryption',
+      ),
+      postQuantum: option('TYPE|none', 'Additional post-quantum key, such as ml-kem-768'),
+      organization: option('NAME', 'Organisation named in the certificates; - for none'),
+      registration: option('ID', 'Its registration number; required with --organization'),
+      country: option('CC', 'Its country code; required with --organization'),
+      reason,
+    },
+    async run({ api, print }, input) {
+      const { domain, organization: name, reason } = input;
+      const current =
+        (await api.issuance.profiles.query()).find((row) => row.domain === domain)?.profile ??
+        DEFAULT_PROFILE;
+      const {
+        days: validityDays = current.validityDays,
+        key = current.key,
+        certificates = current.certificates,
+        postQuantum = current.postQuantum,
+      } = input;
+      const organization =
+        name === undefined
+          ? current.organization
+          : {
+              name,
+              identifier: need(input.registration, 'registration'),
+              country: need(input.country, 'country'),
+            };
+      const profile = {
+        validityDays,
+        key,
+        certificates,
+        organization: name === '-' ? null : organization,
+        ...(postQuantum !== 'none' && { postQuantum }),
+      } as Profile;
+      await api.issuance.setProfile.mutate({ domain, profile, reason });
+      print({ domain, profile }, 'done; existing certificates are unchanged');
+    },
+  }),
+
+  'profiles remove': command({
+    summary: 'Remove a profile',
+    args: { domain },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.issuance.removeProfile.mutate(input);
+      print({ domain: input.domain }, 'done');
+    },
+  }),
+
+  'reissue status': command({
+    summary: 'Show the progress of the current or last reissue',
+    supportsAt: true,
+    async run({ api, print }) {
+      const progress = await api.issuance.reissue.query();
+      if (!progress) {
+        print(null, 'no certificates have been reissued');
+        return true;
+      }
+      const { state, done, people: users, begunAtMs, endedAtMs, afterFirst, cancelled, failed } = progress;
+      print(
+        progress,
+        `${cancelled ? 'cancelled' : state}  ${done} of ${users} users, since ${formatTime(begunAtMs)}`,
+        endedAtMs !== null && `ended ${formatTime(endedAtMs)}`,
+        afterFirst && 'the first stage is done: check the result, then: sealgate reissue resume',
+        failed.map(({ address, why }) => `no new certificate for ${address}: ${why}`),
+      );
+      return failed.length === 0;
+    },
+  }),
+
+  'reissue count': command({
+    summary: 'Count the users who would get new certificates',
+    options: scopeOptions,
+    supportsAt: true,
+    async run({ api, print }, input) {
+      const count = await api.issuance.countReissue.query({ scope: parseScope(input) });
+      print({ people: count }, plural(count, 'user'));
+    },
+  }),
+
+  'reissue start': command({
+    summary: 'Issue new certificates to many users',
+    options: {
+      ...scopeOptions,
+      keepKeys: flag('Certify the existing keys instead of new ones'),
+      revoke: option(
+        unchecked(['at-end', 'at-once', 'never']),
+        'When to revoke the old certificates',
+        'at-end',
+      ),
+      revocationReason: option(
+        unchecked<NonNullable<ReissuePlan['why']>>('CODE'),
+        'Such as cACompromise',
+        'superseded',
+      ),
+      perMinute,
+      first: option(digits, 'Pause after this many users'),
+      reason,
+    },
+    async run({ api, print }, input) {
+      const { keepKeys, revoke, revocationReason: why, perMinute = null, first = null, reason } = input;
+      const plan = { scope: parseScope(input), keepKeys, revoke, why, perMinute, first, reason };
+      await api.issuance.beginReissue.mutate(plan);
+      print(plan, 'started; see: sealgate reissue');
+    },
+  }),
+
+  'reissue pause': command({
+    summary: 'Pause the reissue',
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.issuance.pauseReissue.mutate(input);
+      print({}, 'done');
+    },
+  }),
+
+  'reissue resume': command({
+    summary: 'Resume a paused reissue',
+    options: { perMinute, reason },
+    async run({ api, print }, { perMinute = null, reason }) {
+      await api.issuance.resumeReissue.mutate({ perMinute, reason });
+      print({ perMinute, reason }, 'done');
+    },
+  }),
+
+  'reissue cancel': command({
+    summary: 'Cancel the reissue; new certificates stay, and no more are revoked',
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.issuance.cancelReissue.mutate(input);
+      print({}, 'done');
+    },
+  }),
+};

@@ -1,0 +1,82 @@
+/** `sealgate hsm move-in` and `move-out`: where the cluster key is stored. */
+import type { Api, Output } from '#node/admin/client/api.ts';
+import { command, dryRunOptions, need } from '../core/command.ts';
+import type { Lines } from '../core/output.ts';
+import { confirm } from '../core/prompt.ts';
+
+type MasterKey = Output<'keyHome.status'>;
+
+export const fetchMasterKey = (api: Api) => api.keyHome.status.query(); // legacy name
+export const fetchHsmKeys = (api: Api) => api.residentKeys.read.query(); // legacy name
+
+const PLANS = {
+  token: [
+    'Each gateway gets a new cluster key inside its token, and all stored keys are re-encrypted under it. Mail keeps flowing.',
+    "Afterwards nothing can be decrypted without a token: if every token with this key is lost, all your users' private keys are lost.",
+    'When the move is complete, back up a token with the vendor’s tool. Older backups do not contain the new key.',
+  ],
+  software: [
+    'Each gateway gets a new cluster key in a file, and all stored keys are re-encrypted under it. Mail keeps flowing.',
+    'Afterwards the cluster key no longer needs the tokens. Keys that were generated in a token stay there: sealgate hsm keys',
+  ],
+};
+
+/** What must be done before the key can move into the tokens. */
+export const missingSteps = ({ missing }: MasterKey): string[] =>
+  missing.map(({ gateway, trust, lacks, givesKeyAway }) => {
+    if (trust) return `on ${gateway}, for the token of ${trust.gateway}: sealgate hsm trust ${trust.key}`;
+    if (givesKeyAway)
+      return `on ${gateway}: its token ignores ${lacks}, so anyone with the PIN could extract the cluster key; use another token`;
+    if (lacks)
+      return `on ${gateway}: its token lacks ${lacks}; allow that in the device and restart the gateway, or use another token`;
+    return `on ${gateway}: its token is not ready, or has not been announced to the other gateways yet: sealgate hsm status`;
+  });
+
+function describeLocation({ home, move }: MasterKey): Lines {
+  const location = `the cluster key is stored in ${home === 'token' ? 'the HSMs' : 'files on the gateways'}`;
+  if (!move) return location;
+  const { progress, problem } = move;
+  return [
+    `${location}, and is moving ${move.to === 'token' ? 'in' : 'out'}${progress ? `: ${progress.done} of ${progress.of} values` : ''}`,
+    problem !== '' && `the move is blocked: ${problem}`,
+  ];
+}
+
+export const masterKeyStatus = (key: MasterKey): Lines => [
+  describeLocation(key),
+  (key.home === 'token' || key.move?.to === 'token') && missingSteps(key),
+  key.surplus.map(
+    ({ gateway, sha256 }) =>
+      `on ${gateway}, whose token still trusts that of a removed gateway: sealgate hsm distrust ${sha256}`,
+  ),
+];
+
+export const moveMasterKey = (to: keyof typeof PLANS, summary: string) =>
+  command({
+    summary,
+    details: 'Lists any steps that are required first. Repeat the command to see the progress.',
+    options: dryRunOptions,
+    async run({ api, print }, { dryRun, reason }) {
+      const status = await fetchMasterKey(api);
+      const missing = to === 'token' ? missingSteps(status) : [];
+      if (status.move?.to === to || (status.home === to && !status.move)) {
+        print(status, describeLocation(status), missing);
+        return missing.length === 0;
+      }
+      if (missing.length > 0) {
+        print(status, 'Do this first:', missing);
+        return false;
+      }
+      if (dryRun) {
+        print(status, describeLocation(status), PLANS[to]);
+        return true;
+      }
+      need(reason, 'reason');
+      if (process.stdin.isTTY) process.stderr.write(`${PLANS[to].join('\n')}\n`);
+      if (!(await confirm('Continue?'))) return false;
+      await api.keyHome.move.mutate({ to, reason }); // legacy name
+      const started = await fetchMasterKey(api);
+      print(started, describeLocation(started), 'Repeat the command to see the progress.');
+      return true;
+    },
+  });

@@ -1,0 +1,162 @@
+/** `sealgate status`, `alerts` and `stats`. */
+
+import { nullIfFailed } from '#node/admin/client/admin-client.ts';
+import { LEFT_AS } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { arg, type Commands, command, flag, option, reason, UsageError } from '../core/command.ts';
+import { formatTime, indent, printable, table } from '../core/output.ts';
+import { base64File, defined, unchecked } from '../core/values.ts';
+import { formatLimit } from './connection-rules.ts';
+import { fetchMasterKey, masterKeyStatus } from './master-key.ts';
+
+export const commands: Commands = {
+  status: command({
+    summary: 'Show the health of this gateway and what needs attention',
+    details: 'Exits with 1 if an alert is active.',
+    async run({ api, print }) {
+      const overview = await api.status.overview.query();
+      const { status, alarms } = overview;
+      const { log, copies, spool, queue } = status;
+      // This comes from the event log. The rest of the status matters most when the log is unavailable.
+      const masterKey = log && (await fetchMasterKey(api).catch(nullIfFailed));
+      print(
+        { ...overview, keyHome: masterKey }, // legacy name
+        `${status.node} (${status.hostname}), Sealgate ${status.version}`,
+        table(status.processes, { process: (p) => p.name, state: (p) => p.state, '': (p) => p.detail }),
+        `log    ${log ? `position ${log.head}, ${log.writable ? 'accepts changes' : log.reason}` : 'unreachable'}`,
+        masterKey && indent('key    ', masterKeyStatus(masterKey)),
+        `spool  ${spool.waiting} being processed, ${spool.held} quarantined`,
+        `queue  ${queue.waiting} waiting, ${queue.deferred} deferred`,
+        copies &&
+          `copies ${copies.mirrored} messages have a second copy, ${copies.unmirrored} have none; ${copies.held} copies kept for other gateways, ${copies.adopted} messages taken over`,
+        status.limits.map(
+          ({ name, value, inSettings }) =>
+            `limit  ${name}: ${formatLimit(value)}, set in the event log (sealgate.yaml: ${formatLimit(inSettings)})`,
+        ),
+        !status.hasMailDomain &&
+          'to do  there is no mail domain yet, so all incoming mail is rejected: sealgate domains add',
+        alarms.map((alert) => `${alert.severity === 'red' ? '!!' : '! '} ${alert.sentence}`),
+      );
+      return alarms.length === 0;
+    },
+  }),
+
+  'alerts list': command({
+    summary: 'List the alerts this gateway has raised, newest first',
+    details: '`sealgate status` shows the active ones.',
+    async run({ api, print }) {
+      const alerts = await api.alarms.history.query();
+      print(
+        alerts,
+        alerts.length === 0
+          ? 'No alerts have been raised.'
+          : table(alerts, {
+              'since (UTC)': (a) => formatTime(a.sinceMs),
+              ended: (a) => formatTime(a.endedAtMs),
+              severity: (a) => a.severity,
+              alert: (a) => a.code,
+              '': (a) => a.sentence,
+            }),
+      );
+    },
+  }),
+
+  'alerts channels': command({
+    summary: 'List the channels that alerts are sent to',
+    details: 'Exits with 1 if a channel is failing.',
+    supportsAt: true,
+    async run({ api, print }) {
+      const channels = await api.alarms.channels.query();
+      print(
+        channels,
+        channels.length === 0
+          ? 'No alert channels are configured. Add one with: sealgate alerts set-channel'
+          : table(channels, {
+              name: (c) => c.name,
+              kind: (c) => c.kind,
+              to: (c) => c.target,
+              alerts: (c) => (c.least === 'red' ? 'critical' : 'all'),
+              'last sent (UTC)': (c) => formatTime(c.sentAtMs),
+              '': ({ failure }) =>
+                failure ? `failing since ${formatTime(failure.sinceMs)}: ${failure.problem}` : '',
+            }),
+      );
+      return channels.every(({ failure }) => failure === null);
+    },
+  }),
+
+  'alerts set-channel': command({
+    summary: 'Add or replace an alert channel',
+    args: { name: arg('NAME') },
+    options: {
+      email: option('ADDRESS', 'Send alerts by email'),
+      webhook: option('URL', 'Post alerts to a webhook'),
+      syslog: option('ADDRESS', 'Send alerts to udp://HOST, tcp://HOST or tls://HOST'),
+      secretFile: option('FILE', "File that contains the webhook's secret"),
+      trust: option(base64File, "CA that issued the webhook's TLS certificate"),
+      criticalOnly: flag('Send only critical (red) alerts'),
+      reason,
+    },
+    either: ['email', 'webhook', 'syslog'],
+    async run({ api, print }, { name, email, webhook, syslog, secretFile, trust, criticalOnly, reason }) {
+      if (Object.keys(defined({ email, webhook, syslog })).length > 1)
+        throw new UsageError('give only one of --email, --webhook and --syslog');
+      await api.alarms.setChannel.mutate({
+        name,
+        kind: email ? 'mail' : webhook ? 'webhook' : 'syslog',
+        target: email ?? webhook ?? syslog ?? '',
+        least: criticalOnly ? 'red' : 'amber',
+        secret: secretFile === undefined ? undefined : readWrittenText(secretFile).text.trim(),
+        trusted: trust,
+        reason,
+      });
+      print({ name }, `done; test it with: sealgate alerts test ${name}`);
+    },
+  }),
+
+  'alerts remove-channel': command({
+    summary: 'Remove an alert channel',
+    args: { name: arg('NAME') },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.alarms.removeChannel.mutate(input);
+      print({ name: input.name }, 'done');
+    },
+  }),
+
+  'alerts test': command({
+    summary: 'Send a test alert from this gateway to a channel',
+    args: { name: arg('NAME') },
+    async run({ api, print }, input) {
+      const result = await api.alarms.test.mutate(input);
+      print(
+        result,
+        result.problem === null ? 'sent; check that it arrives' : `not sent: ${printable(result.problem)}`,
+      );
+      return result.problem === null;
+    },
+  }),
+
+  stats: command({
+    summary: 'Count messages on all gateways over time, and how outgoing ones were protected',
+    options: { range: option(unchecked(['24h', '7d', '30d']), 'Period to cover') },
+    async run({ api, print }, input) {
+      const flow = await api.mails.flow.query(input);
+      type Row = (typeof flow.rows)[number];
+      print(
+        flow,
+        table(flow.rows, {
+          'from (UTC)': (r) => formatTime(r.fromMs),
+          inside: (r) => r.fromInside,
+          outside: (r) => r.fromOutside,
+          rejected: (r) => r.refused,
+          delivered: (r) => r.delivered,
+          deferred: (r) => r.deferred,
+          bounced: (r) => r.bounced,
+          ...Object.fromEntries(LEFT_AS.map((method) => [method, (r: Row) => r.outgoing[method]])),
+        }),
+        flow.silent.map((name) => `${name} is not responding: its messages are not counted`),
+      );
+    },
+  }),
+};

@@ -1,0 +1,140 @@
+/** `sealgate network`: this machine's network settings. Changes are rolled back unless they are confirmed. */
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import {
+  type Commands,
+  command,
+  option,
+  optionalReason,
+  reason,
+  required,
+  UsageError,
+  type Values,
+} from '../core/command.ts';
+import { formatTime, indent } from '../core/output.ts';
+import { splitList, valueType, yesNo } from '../core/values.ts';
+
+type View = Output<'network.view'>;
+
+const READ_ONLY = {
+  'no-appliance': 'read only: changes require an installation from the Debian package',
+  'not-running': 'read only: systemctl enable --now sealgate-network',
+};
+
+const listOrNone = (item: string) =>
+  valueType(`${item},…`, (text) => splitList(text, /[\s,]+/).filter((one) => one !== 'none'));
+
+const interfaceOptions = {
+  interface: option('NAME', 'Interface to change'),
+  dhcp: option(yesNo, 'Use DHCP on that interface'),
+  addresses: option(listOrNone('ADDRESS'), 'Its addresses, with prefix lengths'),
+  routes: option(listOrNone('RANGE=ROUTER'), 'Its routes; RANGE may be `default`'),
+};
+
+function mergeInterface(
+  { state }: View,
+  { interface: name, dhcp, addresses, routes }: Values<typeof interfaceOptions>,
+) {
+  if ((name ?? dhcp ?? addresses ?? routes) === undefined) return undefined;
+  const current = state.interfaces.find((link) => link.name === name);
+  if (!current)
+    throw new UsageError(
+      `--interface must be one of ${state.interfaces.map((link) => link.name).join(', ')}`,
+    );
+  return {
+    name: current.name,
+    dhcp: dhcp ?? current.dhcp,
+    addresses: addresses ?? [...current.addresses],
+    routes: routes?.map((route) => route.split('=')).map(([to = '', via = '']) => ({ to, via })) ?? [
+      ...current.routes,
+    ],
+  };
+}
+
+const finishCommand = (procedure: 'keep' | 'undo', summary: string, done: string) =>
+  command({
+    summary,
+    options: { reason: optionalReason },
+    async run({ api, print }, { reason }) {
+      const { trial } = await api.network.view.query();
+      if (!trial)
+        throw new CommandFailed(
+          'No change is awaiting confirmation. `sealgate network` shows the result of the last one.',
+        );
+      await (procedure === 'keep' ? api.network.keep : api.network.undo).mutate({ id: trial.id, reason });
+      print({ done: true }, done);
+    },
+  });
+
+export const commands: Commands = {
+  'network show': command({
+    summary: 'Show the host name, addresses, routes, DNS and time servers',
+    async run({ api, print }) {
+      const view = await api.network.view.query();
+      const { state, readOnly, trial, last } = view;
+      print(
+        view,
+        `host name     ${state.hostname}`,
+        `DNS           ${state.dns.servers.join(', ')}${state.dns.search.map((domain) => `, search ${domain}`).join('')}`,
+        `time servers  ${state.timeServers.join(', ') || 'system default'}`,
+        state.interfaces.map(({ name, mac, isUp, dhcp, addresses, routes, given }) => [
+          `${name}  ${mac}  ${isUp ? 'up' : 'down'}${dhcp ? '  DHCP' : ''}`,
+          indent('    ', [addresses, routes.map(({ to, via }) => `${to} via ${via}`), given]),
+        ]),
+        readOnly && READ_ONLY[readOnly],
+        trial
+          ? `a change is being tried (${trial.stage}), and is rolled back in ${Math.round(trial.leftMs / 1000)} s: sealgate network confirm`
+          : last &&
+              `last change, ${formatTime(last.atMs)}: ${last.end === 'kept' ? 'confirmed' : `rolled back (${last.problem || last.end})`}`,
+      );
+    },
+  }),
+
+  'network try': command({
+    summary: 'Change the given settings, subject to confirmation',
+    details: 'Write `none` for an empty list.',
+    options: {
+      hostname: option('NAME', 'Host name'),
+      ...interfaceOptions,
+      dns: option(listOrNone('ADDRESS'), 'DNS servers'),
+      search: option(listOrNone('DOMAIN'), 'DNS search domains'),
+      timeServers: option(listOrNone('HOST'), 'NTP servers'),
+      seconds: option(
+        valueType('N', (text) => Number(text)),
+        'Time until the change is rolled back (default: 300)',
+      ),
+      reason,
+    },
+    async run({ api, print }, input) {
+      const { hostname, dns: servers, search, timeServers, seconds, reason } = input;
+      const view = await api.network.view.query();
+      const link = mergeInterface(view, input);
+      const current = view.state.dns;
+      const dns = (servers ?? search) && {
+        servers: servers ?? [...current.servers],
+        search: search ?? [...current.search],
+      };
+      const result = await api.network.try.mutate({
+        change: { hostname, interfaces: link && [link], dns, timeServers },
+        seconds,
+        reason,
+      });
+      print(result, 'the change takes effect in a moment; reconnect, then: sealgate network confirm');
+    },
+  }),
+
+  'network confirm': finishCommand('keep', 'Keep the change that is being tried', 'confirmed'),
+  'network rollback': finishCommand(
+    'undo',
+    'Roll back the change that is being tried',
+    'it is rolled back in a moment',
+  ),
+
+  'network serve': command({
+    summary: "Run the service that changes an appliance's network settings, as root",
+    options: {
+      root: required('DIR', 'Root of the file system, normally /'),
+      socket: required('PATH', 'Socket to listen on'),
+    },
+  }),
+};

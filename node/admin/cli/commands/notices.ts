@@ -1,0 +1,97 @@
+/** `sealgate notices`: the texts of the notifications that the gateway sends. */
+
+import { stringify } from 'yaml';
+import type { Input } from '#node/admin/client/api.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  option,
+  optionalArg,
+  optionalReason,
+  required,
+} from '../core/command.ts';
+import { orEmpty, unchecked, yamlFile } from '../core/values.ts';
+
+type Template = Input<'notices.setTemplate'>['template'];
+
+export const templateDomain = required('DOMAIN', 'Mail domain, or * for all others');
+export const previewOptions = {
+  domain: option('DOMAIN', 'Mail domain', '*'),
+  language: option(unchecked(['en', 'de', 'nl', 'fr']), 'Language', 'en'),
+};
+
+/** The template that applies to a domain: its own, or the default one. */
+export const savedTemplate = <Value>(
+  saved: readonly { domain: string; template: Value }[],
+  domain: string,
+): Value | undefined =>
+  (saved.find((row) => row.domain === domain) ?? saved.find((row) => row.domain === '*'))?.template;
+
+export const commands: Commands = {
+  'notices list': command({
+    summary: 'Print the custom texts by mail domain as YAML, with their placeholders',
+    supportsAt: true,
+    async run({ api, print }) {
+      const result = await api.notices.templates.query();
+      print(
+        result,
+        Object.entries(result.words).map(
+          ([kind, names]) => `# ${kind}: ${names.map((name) => `{${name}}`).join(' ')}`,
+        ),
+        result.templates.map(({ domain, template }) => stringify({ [domain]: template }).trimEnd()),
+        result.templates.length === 0 && '# no custom texts: the built-in ones are used',
+      );
+    },
+  }),
+
+  'notices preview': command({
+    summary: 'Preview a notice, with the saved texts or those in a YAML file',
+    args: { file: optionalArg(orEmpty(yamlFile<Template>())) },
+    options: {
+      kind: required(
+        unchecked<Input<'notices.preview'>['kind']>('KIND'),
+        'Kind of notice, as `notices list` shows it',
+      ),
+      ...previewOptions,
+    },
+    async run({ api, print }, { file, kind, language, ...input }) {
+      const domain = input.domain.toLowerCase();
+      const { templates } = await api.notices.templates.query();
+      const preview = await api.notices.preview.mutate({
+        domain,
+        language,
+        template: file ?? savedTemplate(templates, domain) ?? {},
+        kind,
+      });
+      print(
+        preview,
+        preview.subject,
+        '',
+        preview.text,
+        preview.problems.map((one) => `! ${one.language}, ${one.kind}: {${one.word}} is ${one.problem}`),
+      );
+      return preview.problems.length === 0;
+    },
+  }),
+
+  'notices set': command({
+    summary: "Set a domain's texts from a YAML file",
+    args: { template: arg(yamlFile<Template>()) },
+    options: { domain: templateDomain, reason: optionalReason },
+    async run({ api, print }, input) {
+      await api.notices.setTemplate.mutate(input);
+      print({ domain: input.domain }, 'done');
+    },
+  }),
+
+  'notices remove': command({
+    summary: "Reset a domain's texts to the default ones",
+    args: { domain: arg('DOMAIN') },
+    options: { reason: optionalReason },
+    async run({ api, print }, input) {
+      await api.notices.removeTemplate.mutate(input);
+      print({ domain: input.domain }, 'removed');
+    },
+  }),
+};

@@ -1,0 +1,194 @@
+/** `sealgate operators` and `roles`: administrator accounts and their permissions. */
+
+import { isRole } from '#domain/admin/operators/role.ts';
+import type { Input } from '#node/admin/client/api.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  option,
+  optionalReason,
+  reason,
+  required,
+  UsageError,
+} from '../core/command.ts';
+import { table } from '../core/output.ts';
+import { list, splitList, valueType } from '../core/values.ts';
+import { sessionTable } from './sign-in.ts';
+
+const id = arg('ID');
+const NAME_SEPARATOR = /[\s,]+/;
+
+const roles = required(
+  valueType('ROLE,…', (text) => {
+    const names = splitList(text, NAME_SEPARATOR);
+    return { roles: names.filter(isRole), ownRoles: names.filter((name) => !isRole(name)) };
+  }),
+  'Built-in and custom roles',
+);
+
+const enableCommand = (enabled: boolean, summary: string) =>
+  command({
+    summary,
+    args: { id },
+    options: { reason },
+    async run({ api, print }, { id, reason }) {
+      await api.operators.setEnabled.mutate({ id, enabled, reason });
+      print({ id, enabled }, 'done');
+    },
+  });
+
+export const commands: Commands = {
+  'operators list': command({
+    summary: 'List operators and their roles',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.operators.list.query();
+      print(
+        rows,
+        table(rows, {
+          id: (r) => r.id,
+          name: (r) => r.name,
+          roles: (r) => [...r.roles, ...(r.ownRoles ?? [])].join(' '),
+          state: (r) => (r.enabled ? (r.mustChange ? 'must set a password' : 'enabled') : 'disabled'),
+        }),
+      );
+    },
+  }),
+
+  'operators add': command({
+    summary: 'Add an operator and show the initial password once',
+    args: { id },
+    options: {
+      name: required('NAME', 'Full name'),
+      roles,
+      organisation: option('NAME', 'Restrict the operator to one organisation'),
+      reason: optionalReason,
+    },
+    async run({ api, print }, input) {
+      const { password } = await api.operators.create.mutate({ ...input, ...input.roles });
+      print({ id: input.id, password }, `password, shown only now: ${password}`);
+    },
+  }),
+
+  'operators set-roles': command({
+    summary: "Replace an operator's roles",
+    args: { id },
+    options: { roles, reason },
+    async run({ api, print }, { id, roles, reason }) {
+      await api.operators.setRoles.mutate({ id, ...roles, reason });
+      print({ id, ...roles }, 'done');
+    },
+  }),
+
+  'operators reset-password': command({
+    summary: 'Generate a temporary password and show it once',
+    args: { id },
+    options: { reason },
+    async run({ api, print }, input) {
+      const { password } = await api.operators.resetPassword.mutate(input);
+      print({ id: input.id, password }, `password, shown only now: ${password}`);
+    },
+  }),
+
+  'operators disable': enableCommand(false, 'Disable an operator and end all their sessions'),
+  'operators enable': enableCommand(true, 'Re-enable an operator'),
+
+  'operators bind': command({
+    summary: 'Make an operator sign in through the identity provider',
+    args: { id },
+    options: { subject: required('SUBJECT', "The operator's subject at the provider"), reason },
+    async run({ api, print }, input) {
+      await api.signIn.bind.mutate(input);
+      print({ done: true }, 'done');
+    },
+  }),
+
+  'operators unbind': command({
+    summary: 'Make an operator sign in with a password again',
+    args: { id },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.signIn.bind.mutate({ ...input, subject: null });
+      print({ done: true }, 'done');
+    },
+  }),
+
+  'operators remove-factor': command({
+    summary: "Remove lost second factors and end the operator's sessions",
+    args: { id },
+    options: { factor: option('app|PASSKEY', 'Remove only this one'), reason },
+    async run({ api, print }, { id, factor, reason }) {
+      const { accounts } = await api.signIn.state.query();
+      const [passkey, another] =
+        accounts.find((account) => account.id === id)?.passkeys.filter(({ name }) => name === factor) ?? [];
+      if (another) throw new UsageError('several passkeys have this name: give the ID (see sign-in --json)');
+      await api.signIn.removeFactor.mutate({ id, factor: passkey?.id ?? factor, reason });
+      print({ done: true }, 'done');
+    },
+  }),
+
+  'operators sessions': command({
+    summary: 'List active sessions in the admin UI',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.signIn.sessions.query();
+      print(rows, rows.length === 0 ? 'nobody is signed in' : sessionTable(rows));
+    },
+  }),
+
+  'operators end-session': command({
+    summary: 'End one session',
+    args: { id: arg('SESSION') },
+    options: { reason },
+    async run({ api, print }, input) {
+      const result = await api.signIn.endSession.mutate(input);
+      print(
+        result,
+        result.isEverywhere
+          ? 'done'
+          : 'ended on this gateway only: the others follow when the log accepts changes again',
+      );
+      return result.isEverywhere;
+    },
+  }),
+
+  'roles list': command({
+    summary: 'List custom roles and the available permissions',
+    supportsAt: true,
+    async run({ api, print }) {
+      const result = await api.roles.list.query();
+      print(
+        result,
+        result.roles.length === 0
+          ? 'There are no custom roles.'
+          : table(result.roles, {
+              role: (r) => r.name,
+              permissions: (r) => r.permissions.join(' '),
+              operators: (r) => r.operators.join(' '),
+            }),
+        `Permissions: ${result.permissions.map(({ name }) => name).join(' ')}`,
+      );
+    },
+  }),
+
+  'roles set': command({
+    summary: 'Create a custom role, or replace its permissions',
+    args: { name: arg('NAME') },
+    options: { permissions: required(list('PERMISSION', NAME_SEPARATOR), 'What the role allows'), reason },
+    async run({ api, print }, { reason, ...role }) {
+      await api.roles.set.mutate({ ...role, reason } as Input<'roles.set'>);
+      print(role, 'done');
+    },
+  }),
+
+  'roles remove': command({
+    summary: 'Remove a custom role that no operator has',
+    args: { name: arg('NAME') },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.roles.remove.mutate(input);
+      print({ name: input.name }, 'removed');
+    },
+  }),
+};

@@ -1,0 +1,82 @@
+/** `sealgate organisations`: the tenants that share this cluster. */
+import type { Api, Output } from '#node/admin/client/api.ts';
+import { arg, type Commands, command, optionalReason, reason } from '../core/command.ts';
+import { type Lines, table } from '../core/output.ts';
+
+/** Under the common rules, an organisation's mail may be visible to another organisation. */
+const sharedRuleWarnings = (rows: Output<'organisations.list'>): Lines =>
+  rows
+    .filter((row) => row.domains.length > 0 && row.readElsewhere.length > 0)
+    .map(({ name, readElsewhere }) => [
+      `!  ${name} has no rules of its own. The common rules send copies of its mail, or alerts about it, to ${readElsewhere.join(', ')}`,
+      `   to change this: sealgate policy draft FILE --organisation ${name}`,
+    ]);
+
+export async function fetchSharedRuleWarnings(api: Api, organisation: string): Promise<Lines> {
+  const rows = await api.organisations.list.query();
+  return sharedRuleWarnings(rows.filter(({ name }) => name === organisation));
+}
+
+export const commands: Commands = {
+  'organisations list': command({
+    summary: 'List organisations with their domains and operators',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.organisations.list.query();
+      print(
+        rows,
+        table(rows, {
+          name: (r) => r.name,
+          domains: (r) => r.domains.join(' ') || '-',
+          rules: (r) => (r.ownRules ? 'own' : 'common'),
+          operators: (r) => r.operators.join(' ') || '-',
+        }),
+        sharedRuleWarnings(rows),
+      );
+    },
+  }),
+
+  'organisations add': command({
+    summary: 'Add an organisation',
+    details: 'NAME consists of lower-case letters, digits and hyphens.',
+    args: { name: arg('NAME') },
+    options: { reason: optionalReason },
+    async run({ api, print }, input) {
+      await api.organisations.add.mutate(input);
+      print({ name: input.name }, 'added');
+    },
+  }),
+
+  'organisations remove': command({
+    summary: 'Remove an organisation that has no domains or operators',
+    args: { name: arg('NAME') },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.organisations.remove.mutate(input);
+      print({ name: input.name }, 'removed');
+    },
+  }),
+
+  'organisations assign-domain': command({
+    summary: 'Move a mail domain and its users to an organisation',
+    details: 'The default organisation is called `first`.',
+    args: { domain: arg('DOMAIN'), organisation: arg('NAME') },
+    options: { reason },
+    async run({ api, print }, { reason, ...change }) {
+      await api.organisations.giveDomain.mutate({ ...change, reason });
+      print(change, 'assigned', await fetchSharedRuleWarnings(api, change.organisation));
+    },
+  }),
+
+  'organisations assign-operator': command({
+    summary: 'Restrict an operator to one organisation',
+    details: '`all` gives access to every organisation and to the gateway itself.',
+    args: { id: arg('ID'), name: arg('NAME|all') },
+    options: { reason },
+    async run({ api, print }, { id, name, reason }) {
+      const organisation = name === 'all' ? null : name;
+      await api.operators.setScope.mutate({ id, organisation, reason });
+      print({ id, organisation }, 'changed');
+    },
+  }),
+};

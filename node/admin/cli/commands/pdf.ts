@@ -1,0 +1,237 @@
+/** `sealgate pdf`: passwords, policy and templates of PDF messages. */
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { stringify } from 'yaml';
+import type { Api, Input } from '#node/admin/client/api.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  need,
+  option,
+  optionalArg,
+  optionalReason,
+  type Parameter,
+  reason,
+  required,
+  search,
+  UsageError,
+} from '../core/command.ts';
+import { formatTime, table } from '../core/output.ts';
+import { fetchPages, listOptions, pageFooter } from '../core/paging.ts';
+import { orEmpty, outputFile, unchecked, valueType, yamlFile } from '../core/values.ts';
+import { previewOptions, savedTemplate, templateDomain } from './notices.ts';
+
+type Template = Input<'pdf.setTemplate'>['template'];
+
+const recipient = arg('RECIPIENT');
+const sender = option('ADDRESS', 'Sender; not needed if one password serves all senders', '*');
+
+/** The format is detected from the content, not from the file name. */
+const logoFile = valueType('FILE', (path) => {
+  const bytes = readFileSync(path);
+  const isPng = bytes.subarray(1, 4).toString('latin1') === 'PNG';
+  if (!isPng && !(bytes[0] === 0xff && bytes[1] === 0xd8))
+    throw new UsageError(`${path} is not a PNG or JPEG file`);
+  return { type: isPng ? 'image/png' : 'image/jpeg', base64: bytes.toString('base64') } as const;
+});
+
+const pairCommand = (
+  summary: string,
+  reason: Parameter<string>,
+  procedure: (api: Api) => Api['pdf']['reset' | 'resendNotice' | 'unlock'],
+) =>
+  command({
+    summary,
+    args: { recipient },
+    options: { sender, reason },
+    async run({ api, print }, input) {
+      await procedure(api).mutate(input);
+      print({ done: true }, 'done');
+    },
+  });
+
+export const commands: Commands = {
+  'pdf list': command({
+    summary: 'List pairs of sender and recipient, and the state of their passwords',
+    options: {
+      search,
+      ...listOptions({
+        sender: 'sender',
+        recipient: 'recipient',
+        partner: 'recipient',
+        state: 'state',
+        since: 'sinceMs',
+      }),
+    },
+    supportsAt: true,
+    async run({ api, print }, input) {
+      const page = await fetchPages(input, (paging) =>
+        api.pdf.pairs.query({ search: input.search, ...paging }),
+      );
+      print(
+        page,
+        table(page.rows, {
+          sender: (r) => r.sender,
+          recipient: (r) => r.recipient,
+          state: (r) => (r.lockedUntilMs === null ? r.state : `${r.state}, locked`),
+          origin: (r) => r.origin,
+          since: (r) => formatTime(r.sinceMs),
+          expires: (r) => formatTime(r.expiresAtMs),
+        }),
+        pageFooter(page),
+      );
+    },
+  }),
+
+  'pdf history': command({
+    summary: "List a pair's passwords by number, newest first",
+    args: { recipient },
+    options: { sender },
+    supportsAt: true,
+    async run({ api, print }, input) {
+      const pair = await api.pdf.pair.query(input);
+      print(
+        pair,
+        pair
+          ? table(pair.history, {
+              number: (p) => p.number,
+              origin: (p) => p.origin,
+              since: (p) => formatTime(p.sinceMs),
+              until: (p) => formatTime(p.untilMs),
+            })
+          : 'There is no password for this pair.',
+      );
+      return pair !== null;
+    },
+  }),
+
+  'pdf show-password': command({
+    summary: 'Show a password; this is recorded in the audit log',
+    args: { recipient },
+    options: {
+      sender,
+      number: required(
+        valueType('N', (text) => Number(text)),
+        'Its number in `pdf history`',
+      ),
+      reason,
+    },
+    async run({ api, print }, input) {
+      const { password } = await api.pdf.show.mutate(input);
+      print({ password }, password);
+    },
+  }),
+
+  'pdf reset': pairCommand("Use a new password for the pair's next message", reason, (api) => api.pdf.reset),
+  'pdf resend-notice': pairCommand(
+    'Send the password to the sender again',
+    optionalReason,
+    (api) => api.pdf.resendNotice,
+  ),
+  'pdf unlock': pairCommand(
+    'Unlock a recipient after too many failed sign-ins',
+    reason,
+    (api) => api.pdf.unlock,
+  ),
+
+  'pdf policy': command({
+    summary: 'Print the PDF policy as YAML',
+    details: 'Also prints the key with which the delivery service (messenger) verifies requests.',
+    supportsAt: true,
+    async run({ api, print }) {
+      const result = await api.pdf.policy.query();
+      print(result, stringify(result.policy).trimEnd(), `# messenger key: ${result.messengerKey}`);
+    },
+  }),
+
+  'pdf set-policy': command({
+    summary: 'Replace the PDF policy with a YAML file',
+    details: 'Omitted settings are reset to their defaults.',
+    args: { policy: arg(yamlFile<Input<'pdf.setPolicy'>['policy']>()) },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.pdf.setPolicy.mutate(input);
+      print({ done: true }, 'done');
+    },
+  }),
+
+  'pdf templates': command({
+    summary: 'Print the templates by mail domain as YAML, without their logos',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.pdf.templates.query();
+      print(
+        rows,
+        stringify(
+          Object.fromEntries(
+            rows.map(({ domain, template }) => [domain, { ...template, logo: template.logo?.type ?? null }]),
+          ),
+        ).trimEnd(),
+      );
+    },
+  }),
+
+  'pdf preview': command({
+    summary: 'Preview the saved template, or the one in a YAML file',
+    args: { file: optionalArg(orEmpty(yamlFile<Template>())) },
+    options: {
+      sheet: required(unchecked(['cover', 'last', 'mail', 'notice', 'invitation']), 'Part to preview'),
+      ...previewOptions,
+      out: option(outputFile, 'SVG file to write; required for cover and last'),
+    },
+    async run({ api, print }, { file, sheet, language, out, ...input }) {
+      const domain = input.domain.toLowerCase();
+      const templates = await api.pdf.templates.query();
+      const preview = await api.pdf.preview.mutate({
+        domain,
+        language,
+        template: file ?? savedTemplate(templates, domain) ?? {},
+        sheet,
+      });
+      if (preview.kind === 'text') return print(preview, preview.subject, '', preview.text);
+      writeFileSync(need(out, 'out'), preview.svg);
+      print({ out }, `written to ${out}`);
+    },
+  }),
+
+  'pdf set-template': command({
+    summary: "Set a domain's PDF template from a YAML file",
+    args: { template: arg(yamlFile<Template>()) },
+    options: { domain: templateDomain, logo: option(logoFile, 'PNG or JPEG logo'), reason: optionalReason },
+    async run({ api, print }, { template, logo, domain, reason }) {
+      await api.pdf.setTemplate.mutate({ domain, template: { ...template, ...(logo && { logo }) }, reason });
+      print({ domain }, 'done');
+    },
+  }),
+
+  'pdf remove-template': command({
+    summary: "Reset a domain's PDF template",
+    args: { domain: arg('DOMAIN') },
+    options: { reason: optionalReason },
+    async run({ api, print }, input) {
+      await api.pdf.removeTemplate.mutate(input);
+      print({ domain: input.domain }, 'removed');
+    },
+  }),
+
+  'pdf stats': command({
+    summary: 'Count passwords by state and origin, and recently created ones',
+    supportsAt: true,
+    async run({ api, print }) {
+      const stats = await api.pdf.statistics.query();
+      const counts = Object.entries({
+        pairs: stats.pairs,
+        ...stats.byState,
+        ...stats.byOrigin,
+        locked: stats.lockedAccounts,
+      });
+      const created = stats.perDay.reduce((sum, day) => sum + day.passwords, 0);
+      print(
+        stats,
+        table(counts, { category: ([name]) => name, count: ([, count]) => count }),
+        `${created} passwords in ${stats.perDay.length} days`,
+      );
+    },
+  }),
+};

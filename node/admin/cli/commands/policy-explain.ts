@@ -1,0 +1,145 @@
+/** `sealgate policy explain`: a dry run of the rules, for a message file or a message described by options. */
+
+import { readFileSync } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
+import type { AskedRule } from '#domain/policy/explain.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import { command, flag, need, option, UsageError } from '../core/command.ts';
+import { indent, type Lines, printable } from '../core/output.ts';
+import { plainWords } from '../core/plain-words.ts';
+import { decimal, defined, unchecked, valueType } from '../core/values.ts';
+
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // The gateway's request size limit.
+
+export const organisation = option('NAME', "Use this organisation's rules instead of the common ones");
+
+/** The time zone is mandatory: without one, the time would differ from machine to machine. */
+const zonedTime = valueType('TIME', (text, label) => {
+  const atMs = /(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
+  if (Number.isNaN(atMs)) throw new UsageError(`${label} must look like 2026-12-24T18:00:00+01:00`);
+  return atMs;
+});
+
+const headerField = valueType('"NAME: VALUE"', (text, label) => {
+  const [, name, value = ''] = /^([^\s:]+):\s*(.*)$/.exec(text) ?? [];
+  if (name === undefined) throw new UsageError(`${label} must look like "X-Example: value"`);
+  return { name, value };
+});
+
+/** These describe the content, so they cannot be combined with `--message`. */
+const contentOptions = {
+  subject: option('TEXT', 'Subject'),
+  size: option(decimal, 'Size in bytes (default: 10000)'),
+  priority: option(unchecked(['high', 'low']), 'Value of the Importance header'),
+  sensitivity: option('VALUE', 'Value of the Sensitivity header'),
+  header: option(headerField, 'An additional header field'),
+  attachment: option('NAME', 'File name of an attachment'),
+  encrypted: flag('The message is already encrypted'),
+  signed: flag('The message is already signed'),
+  calendar: flag('The message is a meeting request'),
+};
+
+export const explainCommand = command({
+  summary: 'Show what the rules would do with a message, and why',
+  details: 'Nothing is sent. --sender and --recipient are required unless --message is given.',
+  options: {
+    sender: option('ADDRESS', 'Envelope sender', ''),
+    recipient: option('ADDRESS', 'Envelope recipients', ''),
+    message: option('FILE', 'Read the message from a file, or - for standard input'),
+    ...contentOptions,
+    zone: option(unchecked(['inside', 'outside']), 'Zone the message arrives from', 'inside'),
+    listener: option('NAME', 'Listener that receives it (default: the name of the zone)'),
+    device: option('NAME', 'Device that submits it'),
+    tls: flag('The message arrives over TLS'),
+    at: option(zonedTime, 'Time of arrival, with a time zone'),
+    draft: flag('Use the draft instead of the published rules'),
+    organisation,
+  },
+  async run({ api, print }, input) {
+    const { sender, recipient, message, zone, listener = zone, device, tls, organisation } = input;
+    const session = { zone, listener, tls, device, receivedAtMs: input.at };
+    const book = input.draft ? 'draft' : 'published';
+    const recipients = writtenAddresses(recipient);
+    if (message === undefined) {
+      need(sender, 'sender');
+      need(recipient, 'recipient');
+      const { subject = '', size = 10_000, encrypted, signed, calendar, attachment, header } = input;
+      const fields = Object.entries(defined({ Importance: input.priority, Sensitivity: input.sensitivity }));
+      const mail = {
+        ...session,
+        sender,
+        recipients,
+        subject,
+        sizeBytes: size,
+        encrypted,
+        signed,
+        calendar,
+        headers: [...fields.map(([name, value]) => ({ name, value })), ...(header ? [header] : [])],
+        attachments: attachment === undefined ? [] : [{ name: attachment, type: '' }],
+      };
+      const decisions = await api.policy.explain.mutate({ organisation, book, mail });
+      return print(decisions, decisions.map(formatDecision));
+    }
+    const [conflict] =
+      Object.entries(input).find(
+        ([key, value]) => key in contentOptions && value !== undefined && value !== false,
+      ) ?? [];
+    if (conflict) throw new UsageError(`--${conflict} cannot be combined with --message`);
+    const bytes = message === '-' ? await buffer(process.stdin) : readFileSync(message);
+    if (bytes.length > FILE_BYTES_MAX) throw new CommandFailed(`${message}: larger than 10 MB`);
+    const file = { ...session, sender, recipients, base64: bytes.toString('base64') };
+    const decisions = await api.policy.explainFile.mutate({ organisation, book, file });
+    print(decisions, decisions.map(formatDecision));
+  },
+});
+
+type Decision = Output<'policy.explain'>[number];
+
+const formatKey = (label: string, key: Decision['copies'][number]['signsWith']): Lines =>
+  key && `    ${label} ${[key.name, key.issuer, key.fingerprint].filter(Boolean).join(', ')}`;
+
+const formatDecision = ({
+  recipient,
+  direction,
+  result,
+  rule,
+  actions,
+  copies,
+  reasons,
+}: Decision): Lines => [
+  `${recipient} (${direction}): ${plainWords(result)}`,
+  `  rule: ${rule ?? 'none'}`,
+  indent('  ', actions.map(plainWords)),
+  copies.map((copy) => [
+    `  → ${copy.deliverTo}: ${plainWords(copy.result)}`,
+    formatKey('encrypted for', copy.encryptsWith),
+    formatKey('signed by', copy.signsWith),
+    copy.header?.map(({ name, value }) => printable(`    | ${name}: ${value}`)),
+  ]),
+  reasons.map((evaluation) => formatRuleEvaluation({ ...evaluation, holds: evaluation.matched })),
+];
+
+const mark = (holds: boolean): string => (holds ? '✓' : '·');
+
+/** A rule with each of its conditions and the value that it was tested against. */
+export const formatRuleEvaluation = ({
+  rule,
+  holds,
+  when,
+}: Pick<AskedRule, 'rule' | 'holds' | 'when'>): Lines => [
+  `  ${mark(holds)} ${rule}: ${holds ? 'matches' : 'does not match'}`,
+  indent('      ', formatCondition(when)),
+];
+
+function formatCondition(node: AskedRule['when']): Lines {
+  if ('members' in node)
+    return [`${mark(node.holds)} ${node.group}`, indent('  ', node.members.map(formatCondition))];
+  const { condition, holds, saw } = node;
+  const [kind, expected] = Object.entries(condition)[0] ?? [];
+  const text = typeof expected === 'object' ? JSON.stringify(expected) : String(expected);
+  return printable(
+    `${mark(holds)} ${kind}: ${text}${'always' in condition ? '' : ` (found: ${saw || 'nothing'})`}`,
+  );
+}

@@ -1,0 +1,265 @@
+/** `sealgate policy`: the published rules, the draft, and publishing. */
+
+import { type CoverageGap, coverageGaps, gapWords } from '#domain/policy/coverage.ts';
+import { READY_BOOKS, readyBook } from '#domain/policy/ready-books.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Api, Output } from '#node/admin/client/api.ts';
+import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { readWrittenText } from '#node/platform/config/written-text.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  dryRunOptions,
+  flag,
+  need,
+  option,
+  optionalReason,
+  reason,
+} from '../core/command.ts';
+import {
+  formatProblem,
+  formatTime,
+  joinNames,
+  type Lines,
+  plural,
+  printable,
+  table,
+} from '../core/output.ts';
+import { plainWords } from '../core/plain-words.ts';
+import { integer, oneOf, splitList, time } from '../core/values.ts';
+import { explainCommand, organisation } from './policy-explain.ts';
+
+const gapComments = (gaps: readonly CoverageGap[]): string[] => gaps.map((gap) => `# ${gapWords(gap)}`);
+
+/** Adds the current version, so that the gateway detects a concurrent change. */
+async function withVersion(
+  api: Api,
+  { organisation, reason }: { organisation: string | undefined; reason: string },
+) {
+  const { version } = await api.policy.state.query({ organisation });
+  return { organisation, version, reason };
+}
+
+export const commands: Commands = {
+  'policy show': command({
+    summary: 'Print the published rules as YAML',
+    options: { draft: flag('Print the draft instead'), organisation },
+    supportsAt: true,
+    async run({ api, print }, { draft, organisation }) {
+      const state = await api.policy.state.query({ organisation });
+      const rules = draft ? state.draft : state.published;
+      if (!rules) throw new CommandFailed(draft ? 'There is no draft.' : 'No rules are published.');
+      const schedule = state.draft?.schedule;
+      print(
+        state,
+        state.isCommon && !draft && '# the common rules: this organisation has none of its own',
+        'position' in rules &&
+          `# published ${formatTime(rules.atMs)} by ${rules.by}: ${printable(rules.reason)}`,
+        schedule && `# the draft takes effect at ${formatTime(schedule.fromMs)} UTC`,
+        rules.problems.map(({ path, message }) => `# error: ${path}: ${printable(message)}`),
+        gapComments(rules.gaps),
+        rules.source,
+      );
+    },
+  }),
+
+  'policy draft': command({
+    summary: 'Validate a YAML file and save it as the draft',
+    args: { file: arg('FILE') },
+    options: { dryRun: flag('Only validate the file; warnings count as errors'), organisation },
+    async run({ api, print }, { file, dryRun, organisation }) {
+      const { text: source, lossIn } = readWrittenText(file);
+      const yaml = readYaml(source);
+      const loss = lossIn('value' in yaml ? yaml.value : null);
+      if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);
+      const result = await api.policy.checkSource.mutate({ source });
+      const { book, problems, doubts } = result;
+      const findings = [...problems, ...doubts].map((problem) => formatProblem(file, problem));
+      // A condition that can never match does not prevent saving, but it fails a dry run.
+      if (problems.length > 0 || (dryRun && findings.length > 0)) {
+        print(result, findings);
+        return false;
+      }
+      const { version } = await api.policy.state.query({ organisation });
+      if (book && !dryRun) await api.policy.saveDraft.mutate({ organisation, book, version });
+      const gaps = book ? coverageGaps(book) : [];
+      print(
+        { saved: !dryRun, gaps, doubts },
+        dryRun ? 'valid' : 'saved as draft',
+        findings,
+        gaps.map(gapWords),
+      );
+      return true;
+    },
+  }),
+
+  'policy publish': command({
+    summary: 'Publish the draft; it applies to all mail from now on',
+    options: { organisation, reason },
+    async run({ api, print }, input) {
+      const { version, draft } = await api.policy.state.query({ organisation: input.organisation });
+      await api.policy.publish.mutate({ ...input, version });
+      print(
+        { published: true },
+        'published',
+        draft?.problems.map(({ path, message }) => `!  ${path}: ${printable(message)}`),
+        draft?.gaps.map(gapWords),
+      );
+    },
+  }),
+
+  'policy discard': command({
+    summary: 'Discard the draft; the published rules are unaffected',
+    options: { organisation, reason: optionalReason },
+    async run({ api, print }, input) {
+      await api.policy.discardDraft.mutate(await withVersion(api, input));
+      print({ discarded: true }, 'discarded');
+    },
+  }),
+
+  'policy schedule': command({
+    summary: 'Publish the draft automatically at a given time',
+    details: 'TIME is in UTC unless it names a time zone.',
+    args: { fromMs: arg(time) },
+    options: { organisation, reason },
+    async run({ api, print }, { fromMs, ...input }) {
+      await api.policy.schedule.mutate({ ...(await withVersion(api, input)), fromMs });
+      print({ fromMs }, `the draft takes effect at ${formatTime(fromMs)} UTC`);
+    },
+  }),
+
+  'policy unschedule': command({
+    summary: 'Cancel the scheduled publication; the draft can be edited again',
+    options: { organisation, reason },
+    async run({ api, print }, input) {
+      await api.policy.schedule.mutate({ ...(await withVersion(api, input)), fromMs: null });
+      print({ fromMs: null }, 'the draft is no longer scheduled');
+    },
+  }),
+
+  'policy rollback': command({
+    summary: 'Publish the previous rules again',
+    options: { organisation, ...dryRunOptions },
+    async run({ api, print }, input) {
+      if (input.dryRun) {
+        const previous = await api.policy.before.query({ organisation: input.organisation });
+        if (previous === null) throw new CommandFailed('There are no previous rules.');
+        return print(previous, gapComments(previous.gaps), previous.source);
+      }
+      need(input.reason, 'reason');
+      await api.policy.undo.mutate(await withVersion(api, input));
+      print({ undone: true }, 'the previous rules are in effect again');
+    },
+  }),
+
+  'policy explain': explainCommand,
+
+  'policy compare': command({
+    summary: 'Show how the draft would have handled recent messages',
+    details: 'The most serious differences come first. Nothing is changed.',
+    options: {
+      last: option(integer(1), 'Number of messages to compare (default: 1000)'),
+      days: option(integer(1), 'Only messages from the last N days'),
+    },
+    async run({ api, print }, { last, days }) {
+      const comparison = await api.decisions.compare.mutate({ mailsMax: last, days });
+      print(comparison, formatComparison(comparison));
+    },
+  }),
+
+  'policy template': command({
+    summary: 'Print a ready-made rule set for `policy draft`',
+    details: `NAME is one of ${READY_BOOKS.join(', ')}.`,
+    args: { name: arg(oneOf(READY_BOOKS, 'NAME')) },
+    options: { always: option('ADDRESSES', 'Senders on the board and in HR; required for board-and-hr') },
+    async run({ print }, { name, always }) {
+      const rules = readyBook(name, name === 'board-and-hr' ? splitList(need(always, 'always')) : []);
+      print(rules, ruleSourceOf(rules).trimEnd());
+    },
+  }),
+
+  'policy conditions': command({
+    summary: 'List the conditions that rules can use',
+    async run({ api, print }) {
+      const conditions = await api.policy.conditions.query();
+      print(
+        conditions,
+        table(Object.entries(conditions), {
+          condition: ([kind]) => kind,
+          'name in the admin UI': ([, { texts }]) => texts.en.name,
+        }),
+      );
+    },
+  }),
+
+  'policy attributes': command({
+    summary: 'List the user groups and attributes that rules can test',
+    supportsAt: true,
+    async run({ api, print }) {
+      const names = await api.directory.names.query();
+      print(
+        names,
+        `groups: ${joinNames(names.groups) || '-'}`,
+        names.attributes.map(({ name, values }) => `attribute ${name}: ${joinNames(values)}`),
+      );
+    },
+  }),
+};
+
+type Comparison = Output<'decisions.compare'>;
+
+const EFFECTS: Readonly<Record<Comparison['groups'][number]['effect'], string>> = {
+  'in-clear': 'WOULD BE SENT UNENCRYPTED',
+  'back-to-sender': 'would bounce',
+  held: 'would be quarantined',
+  deleted: 'would be deleted',
+  protected: 'would be protected',
+  delivered: 'would be delivered',
+  protection: 'would be protected differently',
+  details: 'would differ in details',
+  rule: 'same result from another rule',
+};
+
+function formatComparison({
+  mails,
+  recipients,
+  sinceMs,
+  changed,
+  groups,
+  unknown,
+  silent,
+  keptDays,
+}: Comparison): Lines {
+  const empty =
+    keptDays === 0
+      ? 'Decisions are not recorded (protect.decisionsKeptDays is 0).'
+      : 'No messages have been processed yet.';
+  return [
+    mails === 0
+      ? empty
+      : `${plural(mails, 'message')} to ${plural(recipients, 'recipient')} since ${formatTime(sinceMs)}: ${changed} would be handled differently`,
+    groups.map((group) => [
+      `${group.recipients} ${EFFECTS[group.effect]}`,
+      `  now:   ${group.from.rule ?? 'no rule'}: ${plainWords(group.from.result)}`,
+      `  draft: ${group.to.rule ?? 'no rule'}: ${plainWords(group.to.result)}`,
+      group.looksForKey > 0 && `  for ${group.looksForKey} of them, a key would be looked up first`,
+      group.examples.map((one) => `  ${one.spoolId}  ${formatTime(one.atMs)}  ${printable(one.recipient)}`),
+    ]),
+    unknown.map(
+      (one) =>
+        `!  ${plural(one.recipients, 'recipient')}: unknown, because ${describeMissingFact(one.asked)}`,
+    ),
+    silent.map((name) => `!  ${name} is not responding: its messages are missing here.`),
+  ];
+}
+
+/** See `UnknownRecipient`. */
+function describeMissingFact(fact: string): string {
+  if (fact === '*') return 'these messages predate a keyword that the draft uses';
+  if (fact === '*people') return 'no directory was queried for these users at the time';
+  return fact.includes('@')
+    ? `the keys of ${fact} were not recorded`
+    : `the header field ${fact} was not recorded`;
+}

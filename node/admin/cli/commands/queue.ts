@@ -1,0 +1,396 @@
+/** `sealgate queue` and `quarantine`: messages that have not been delivered. */
+
+import { HELD_KINDS } from '#domain/mail/held-kind.ts';
+import type { Api, Input, Output } from '#node/admin/client/api.ts';
+import {
+  arg,
+  type CommandContext,
+  type Commands,
+  command,
+  flag,
+  need,
+  option,
+  optionalArg,
+  optionalReason,
+  reason,
+  reasonRequired,
+  search,
+  UsageError,
+  variadicArg,
+} from '../core/command.ts';
+import { type Columns, flatten, formatTime, plural, table } from '../core/output.ts';
+import {
+  followCursor,
+  listOptions,
+  PAGE_ROWS_MAX,
+  pageFooter,
+  printRows,
+  sortOrder,
+} from '../core/paging.ts';
+import { plainWords } from '../core/plain-words.ts';
+import { list, oneOf, orEmpty, timeOrAge } from '../core/values.ts';
+
+const SCREEN_ROWS = 500;
+
+const allGateways = flag('Include the other gateways of the cluster');
+const bounceText = option('TEXT', 'Explanation to include in the bounce', '');
+
+const unreachable = (name: string): string =>
+  `!  ${name} is not responding: its messages are listed only after another gateway has taken them over.`;
+
+/** Fetches the rows of the queue or the quarantine, with notes on what is missing from them. */
+async function fetchMessages<Result extends Output<'queue.heldEverywhere' | 'queue.queuedEverywhere'>>(
+  all: boolean,
+  fetchPage: (paging: { after: string | null; limit: number }) => Promise<Result>,
+) {
+  const { pages, rows, isTruncated } = await followCursor(all ? Infinity : SCREEN_ROWS, (after, remaining) =>
+    fetchPage({ after, limit: Math.min(remaining, PAGE_ROWS_MAX) }),
+  );
+  const gaps = flatten([
+    isTruncated && pageFooter({ rows, total: pages[0]?.total ?? 0 }),
+    pages.map(({ silent, partial }) => [
+      silent.map(unreachable),
+      partial.map((name) => `!  ${name} runs an earlier version: only its oldest 500 messages are listed.`),
+    ]),
+  ]);
+  return { rows, gaps: [...new Set(gaps)], isCluster: rows.some(({ gateway }) => gateway !== '') };
+}
+
+const QUEUE_COLUMNS: Columns<Output<'queue.list'>[number]> = {
+  id: (r) => r.queueId,
+  from: (r) => r.sender || '<>',
+  to: (r) => r.waiting.join(' '),
+  attempts: (r) => r.attempts,
+  next: (r) => (r.nextAttemptMs === null ? 'on hold' : r.isUnprocessed ? '-' : formatTime(r.nextAttemptMs)),
+  arrived: (r) => formatTime(r.queuedAtMs),
+  'last reply': (r) => r.lastAnswer,
+};
+
+async function listLocalQueue({ api, print }: CommandContext, all: boolean): Promise<void> {
+  const rows = await api.queue.list.query();
+  const { status } = await api.status.overview.query();
+  const shown = all ? rows : rows.slice(0, SCREEN_ROWS);
+  print(
+    rows,
+    table(shown, QUEUE_COLUMNS),
+    shown.length < rows.length && pageFooter({ rows: shown, total: rows.length }),
+    status.line.waits.map(
+      ({ mails, reason }) =>
+        `!  ${plural(mails, 'message is', 'messages are')} waiting and will be retried automatically: ${reason}`,
+    ),
+  );
+}
+
+const SKIPPED: Readonly<Record<string, string>> = {
+  'too-late': 'left the queue before the command took effect',
+  'in-progress': 'a delivery attempt is in progress; the command applies unless that attempt succeeds',
+  'no-sender': 'not bounced, because there is no sender to notify',
+  unreadable: 'not changed, because the queue file is damaged',
+  saved: 'the bounce is saved, and is sent as soon as mail is processed again',
+  busy: 'not changed, because of processing in progress; repeat the command',
+  'not-running': 'not changed, because mail processing is paused or failing',
+  mixed: 'not changed: not processed yet, and also addressed to other domains; use the ID',
+  unread: 'not changed, because the recipients are not known yet; repeat the command or use the ID',
+};
+
+interface QueueAction {
+  readonly summary: string;
+  readonly details?: string;
+  readonly act: Input<'queue.applyToDomain'>['act'];
+  readonly done: string;
+  applyToOne(api: Api, input: { queueId: string; reason: string; text?: string }): Promise<unknown>;
+}
+
+/** A command for one queued message, or for all messages to a domain. */
+const queueCommand = ({ act, done, applyToOne, ...help }: QueueAction) =>
+  command({
+    ...help,
+    args: { queueId: optionalArg('ID') },
+    options: {
+      domain: option('DOMAIN', 'Apply to all messages for this domain', ''),
+      reason: act === 'retry' || act === 'resume' ? reasonRequired('with --domain') : reason,
+      ...(act === 'giveBack' && { text: bounceText }),
+    },
+    either: ['queueId', 'domain'],
+    async run({ api, print }, { queueId, domain, ...rest }) {
+      const input: { reason: string; text?: string } = rest;
+      if (queueId) {
+        if (domain) throw new UsageError('give either an ID or --domain, not both');
+        await applyToOne(api, { queueId, ...input });
+        print({ queueId }, done);
+        return true;
+      }
+      const result = await api.queue.applyToDomain.mutate({
+        act,
+        domain,
+        reason: need(input.reason, 'reason'),
+        text: input.text ?? '',
+      });
+      const { done: count = 0, ...skipped } = result.messages;
+      const problems = [
+        ...Object.entries(skipped).map(([outcome, n]) => `${plural(n, 'message')}: ${SKIPPED[outcome]}`),
+        ...result.unconfirmed.map(
+          (name) => `${name} has saved the command, but has not reported a result yet.`,
+        ),
+        ...result.silent.map((name) => `${name} is not responding: check its queue and repeat the command.`),
+      ];
+      for (const problem of problems) console.error(problem);
+      print({ domain, ...result }, `${plural(count, 'message')} for ${domain}: ${done}`);
+      return problems.length === 0;
+    },
+  });
+
+type QuarantineRequest = Input<'queue.actOnHeld'>;
+
+/** Returns false unless every message ended as the operator intended. */
+async function actOnQuarantined(
+  { api, json, print }: CommandContext,
+  request: QuarantineRequest,
+  done: string,
+): Promise<boolean> {
+  const results = await api.queue.actOnHeld.mutate({ text: '', ...request });
+  const problems = results.flatMap(({ id, problem, outcome }) => {
+    const message = problem ?? (outcome && unexpectedOutcome(request.act, outcome));
+    return message ? [`${results.length > 1 ? `${id}: ` : ''}${message}`] : [];
+  });
+  for (const problem of problems) console.error(problem);
+  const count = results.length - problems.length;
+  const { holdIds } = request;
+  if (count > 0 || json)
+    print(
+      holdIds.length === 1 ? { holdId: holdIds[0], outcome: results[0]?.outcome } : results,
+      results.length === 1 ? done : `${plural(count, 'message')}: ${done}`,
+    );
+  return problems.length === 0;
+}
+
+function unexpectedOutcome(
+  act: QuarantineRequest['act'],
+  { end, rule, why }: NonNullable<Output<'queue.actOnHeld'>[number]['outcome']>,
+): string | null {
+  if (end === (act === 'sendBack' ? 'bounced' : 'queued')) return null;
+  if (end === 'pending') return 'The request is saved, but has not been processed yet. See sealgate trace.';
+  if (end === 'quarantined' && rule !== null)
+    return `Still quarantined by the rule "${rule}". Use --skip-rule to skip that rule.`;
+  return `${end === 'quarantined' ? 'Still quarantined' : `The message was ${end}`}: ${plainWords(why) || `rule "${rule}"`}`;
+}
+
+export const commands: Commands = {
+  'queue list': command({
+    summary: 'List undelivered messages and why each is waiting',
+    options: {
+      domain: option('DOMAIN', 'Only messages for this domain', ''),
+      from: option('ADDRESS', 'Only messages from this sender', ''),
+      search,
+      onHold: flag('Only messages that are on hold'),
+      byDomain: flag('Show one line per recipient domain'),
+      allGateways,
+      ...listOptions({
+        time: 'queuedAtMs',
+        from: 'sender',
+        to: 'recipients',
+        reply: 'lastAnswer',
+        answer: 'lastAnswer',
+      }),
+    },
+    async run(context, input) {
+      const { api } = context;
+      const { all, ...selection } = input;
+      if (!Object.values(selection).some(Boolean)) return listLocalQueue(context, all);
+      const filters = {
+        search: input.search,
+        domain: input.domain,
+        sender: input.from,
+        state: input.onHold ? 'stopped' : null,
+        isHereOnly: !input.allGateways,
+      } as const;
+      if (input.byDomain) {
+        if (input.sort || input.descending)
+          throw new UsageError('--by-domain always sorts by the number of messages');
+        const { domains, hasMoreDomains, silent } = await api.queue.queuedEverywhere.query({
+          ...filters,
+          limit: 1,
+        });
+        const lines = table(domains, {
+          domain: (d) => d.domain,
+          messages: (d) => d.mails,
+          'on hold': (d) => d.stopped,
+          oldest: (d) => formatTime(d.oldestMs),
+          'last reply': (d) => d.lastAnswer,
+        });
+        return printRows(
+          context,
+          domains,
+          lines,
+          flatten([
+            hasMoreDomains && 'showing the domains with the most messages; use --domain for others',
+            silent.map(unreachable),
+          ]),
+        );
+      }
+      const order = sortOrder(input);
+      const { rows, gaps, isCluster } = await fetchMessages(all, (paging) =>
+        api.queue.queuedEverywhere.query({ ...filters, order, ...paging }),
+      );
+      printRows(
+        context,
+        rows,
+        table(rows, { ...QUEUE_COLUMNS, gateway: isCluster && ((r) => r.gateway) }),
+        gaps,
+      );
+    },
+  }),
+
+  'queue retry': queueCommand({
+    summary: 'Attempt delivery now',
+    details: 'A single message is retried even if it is on hold; --domain skips messages on hold.',
+    act: 'retry',
+    done: 'will be tried now',
+    applyToOne: (api, input) => api.queue.retry.mutate(input),
+  }),
+  'queue hold': queueCommand({
+    summary: 'Put messages on hold until they are retried or resumed',
+    act: 'stop',
+    done: 'put on hold',
+    applyToOne: (api, input) => api.queue.stop.mutate(input),
+  }),
+  'queue resume': queueCommand({
+    summary: 'Resume delivery of messages that are on hold',
+    act: 'resume',
+    done: 'will be tried now',
+    applyToOne: (api, input) => api.queue.retry.mutate(input),
+  }),
+  'queue delete': queueCommand({
+    summary: 'Delete messages permanently, without notifying anyone',
+    act: 'remove',
+    done: 'deleted',
+    applyToOne: (api, input) => api.queue.remove.mutate(input),
+  }),
+  'queue bounce': queueCommand({
+    summary: 'Give up on messages and bounce them',
+    details: 'The bounce quotes the last server reply, or --text.',
+    act: 'giveBack',
+    done: 'bounced to the sender',
+    applyToOne: (api, input) => api.queue.giveBack.mutate(input),
+  }),
+
+  'quarantine list': command({
+    summary: 'List messages that await a key or your decision',
+    options: {
+      cause: option(oneOf(HELD_KINDS, 'CAUSE'), `Only this cause: ${HELD_KINDS.join(', ')}`),
+      rule: option('TEXT', 'Only messages quarantined by this rule', ''),
+      from: option('ADDRESS', 'Only messages from this sender', ''),
+      to: option('ADDRESS', 'Only messages to this recipient', ''),
+      olderThan: option(orEmpty(timeOrAge), 'Only messages older than an age (2d) or a time'),
+      search,
+      allGateways,
+      ...listOptions({ time: 'heldAtMs', from: 'sender', to: 'recipients', reason: 'reason', why: 'reason' }),
+    },
+    async run(context, input) {
+      const filters = {
+        search: input.search,
+        kind: input.cause ?? null,
+        rule: input.rule,
+        sender: input.from,
+        recipient: input.to,
+        beforeMs: input.olderThan ?? null,
+        isHereOnly: !input.allGateways,
+        order: sortOrder(input),
+      };
+      const { rows, gaps, isCluster } = await fetchMessages(input.all, (paging) =>
+        context.api.queue.heldEverywhere.query({ ...filters, ...paging }),
+      );
+      const lines = table(rows, {
+        id: (r) => r.holdId,
+        time: (r) => formatTime(r.heldAtMs),
+        from: (r) => r.sender || '<>',
+        to: (r) => r.recipients.join(' '),
+        reason: (r) => (r.rule ? `${plainWords(r.reason)} (${r.rule})` : plainWords(r.reason)),
+        gateway: isCluster && ((r) => r.gateway),
+      });
+      printRows(context, rows, lines, gaps);
+    },
+  }),
+
+  'quarantine show': command({
+    summary: "Show a message's addresses and parts, never its subject or text",
+    args: { holdId: arg('ID') },
+    async run({ api, print }, input) {
+      const outline = await api.queue.outline.query(input);
+      print(
+        outline,
+        outline.fields.map(({ name, value }) => `${name}: ${value}`),
+        '',
+        table(outline.parts, {
+          part: (p) => `${'  '.repeat(p.depth)}${p.type}`,
+          bytes: (p) => p.sizeBytes,
+          protected: ({ protection: p }) =>
+            p
+              ? `${p.technology === 'smime' ? 'S/MIME' : 'OpenPGP'} ${p.kind === 'unclear' ? 'encrypted or signed' : p.kind}`
+              : '',
+          file: (p) => p.name,
+        }),
+        outline.isCut && '…',
+      );
+    },
+  }),
+
+  'quarantine release': command({
+    summary: 'Run messages through the rules again',
+    args: { holdIds: variadicArg('ID') },
+    options: {
+      skipRule: flag('Skip the rule that quarantined the message'),
+      reason: reasonRequired('with --skip-rule or several IDs'),
+    },
+    run(context, { holdIds, skipRule, reason }) {
+      if (skipRule || holdIds.length > 1) need(reason, 'reason');
+      return actOnQuarantined(
+        context,
+        { act: skipRule ? 'pastRule' : 'release', holdIds, reason },
+        'released and queued for delivery',
+      );
+    },
+  }),
+
+  'quarantine bounce': command({
+    summary: 'Bounce messages, without quoting their content',
+    args: { holdIds: variadicArg('ID') },
+    options: { text: bounceText, reason },
+    run: (context, input) =>
+      actOnQuarantined(context, { act: 'sendBack', ...input }, 'bounced to the sender'),
+  }),
+
+  'quarantine delete': command({
+    summary: 'Delete messages permanently, without notifying anyone',
+    args: { holdIds: variadicArg('ID') },
+    options: { reason },
+    run: (context, input) => actOnQuarantined(context, { act: 'drop', ...input }, 'deleted'),
+  }),
+
+  'quarantine digest': command({
+    summary: 'Show or configure the daily quarantine digest',
+    options: {
+      at: option('HH:MM', 'Time of day to send the digest; requires --to'),
+      to: option(list('ADDRESS'), 'Recipients of the digest'),
+      zone: option('NAME', "Time zone (default: this machine's)"),
+      off: flag('Stop sending the digest'),
+      reason: optionalReason,
+    },
+    async run(
+      { api, print },
+      { at, to, zone = Intl.DateTimeFormat().resolvedOptions().timeZone, off, reason },
+    ) {
+      if (off) await api.queue.setDigest.mutate({ settings: null, reason });
+      else if (at !== undefined && to)
+        await api.queue.setDigest.mutate({ settings: { time: at, zone, to }, reason });
+      else if (at !== undefined || to) throw new UsageError('--at and --to must be given together');
+      const digest = await api.queue.digest.query();
+      print(
+        digest,
+        digest
+          ? `every day at ${digest.time} (${digest.zone}) to ${digest.to.join(', ')}`
+          : 'no daily digest',
+      );
+    },
+  }),
+};

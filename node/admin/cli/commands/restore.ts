@@ -1,0 +1,205 @@
+/** `sealgate restore`: rebuilds a gateway from a backup, or tests that it could. Needs no running gateway. */
+
+import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import type { BackupProof } from '#domain/admin/backup/backup-run.ts';
+import { agePrivateKeysIn } from '#node/admin/backup/format/age-file.ts';
+import { BackupError } from '#node/admin/backup/format/backup-error.ts';
+import type { RestoreRequest, VerifiedBackup } from '#node/admin/backup/restore-backup.ts';
+import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
+import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
+import { type ProxySettings, proxySettings } from '#node/platform/config/proxy-settings.ts';
+import { readAuthorityFile } from '#node/platform/config/read-text-file.ts';
+import { startCommandOf } from '#node/platform/runtime/unit.ts';
+import {
+  arg,
+  type CommandContext,
+  type Commands,
+  command,
+  flag,
+  need,
+  option,
+  required,
+  UsageError,
+  type Values,
+} from '../core/command.ts';
+import { failOn } from '../core/errors.ts';
+import { formatTime, type Lines, plural } from '../core/output.ts';
+import { passwordFile } from '../core/values.ts';
+
+export const DEFAULT_REGION = 'us-east-1'; // Stores without regions accept it.
+
+/** The caller is on the machine, and `fetch.allowPrivate` is still inside the backup. */
+const ALL_RANGES = ['0.0.0.0/0', '::/0'];
+
+export const isStoreUrl = (text: string): boolean => /^[a-z0-9]+:\/\//i.test(text);
+
+export const s3Options = {
+  accessKeyId: option('ID', 'S3 access key ID'),
+  secretFile: option(passwordFile, 'File that contains the S3 secret key'),
+  region: option('NAME', 'S3 region'),
+  trust: option('FILE', "CA that issued the S3 server's TLS certificate"),
+};
+
+const sourceOptions = {
+  name: option('BACKUP', 'Backup to use (default: the newest)'),
+  ...s3Options,
+  proxy: option('URL', 'HTTP proxy for reaching the S3 server'),
+  proxyUser: option('NAME', 'User name for the proxy'),
+  proxyPasswordFile: option('FILE', 'File that contains the proxy password'),
+};
+type SourceInput = Values<typeof sourceOptions> & { location: string };
+
+const KEY_CHECKS: Readonly<Record<BackupProof['key'], string>> = {
+  used: 'a private key signed',
+  'in-hsm': 'no key was tested, because the keys need the HSM',
+  none: 'there is no private key to test',
+};
+
+export const describeProof = ({ position, mails, key }: BackupProof): string =>
+  `log verified up to event ${position}, ${KEY_CHECKS[key]}, ${plural(mails, 'undelivered message')}`;
+
+const loadRestorer = () => import('#node/admin/backup/restore-backup.ts');
+
+export const commands: Commands = {
+  restore: command({
+    summary: 'Restore a backup and its settings into an empty data directory',
+    args: { location: arg('FILE|DIR|https://HOST/BUCKET') },
+    options: {
+      key: required('FILE', 'Private key that decrypts the backup'),
+      signer: option('FINGERPRINT', 'Require a signature by this key'),
+      ...sourceOptions,
+      settings: option('FILE', 'Where to write sealgate.yaml'),
+      withoutMail: flag('Leave out the undelivered messages'),
+      test: flag('Only test the backup'),
+    },
+    async run(context, input) {
+      const privateKeys = agePrivateKeysIn(readFileSync(input.key, 'utf8'));
+      if (privateKeys.length === 0)
+        throw new CommandFailed('--key: the file contains no age private key (a line AGE-SECRET-KEY-1…).');
+      const reading = new AbortController();
+      await failOn([BackupError], async () => {
+        const request = {
+          source: await openSource(context, input, reading.signal),
+          privateKeys,
+          signer: input.signer?.toLowerCase() ?? null,
+        };
+        await (input.test
+          ? testBackup(context, request)
+          : restore(context, request, input.settings, !input.withoutMail));
+      }).finally(() => reading.abort());
+    },
+  }),
+};
+
+async function openSource(
+  { settings }: CommandContext,
+  input: SourceInput,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Uint8Array>> {
+  const { location, name, region = DEFAULT_REGION } = input;
+  if (isStoreUrl(location)) {
+    const accessKeyId = need(input.accessKeyId, 'access-key-id');
+    if (input.secretFile === undefined) throw new UsageError('--secret-file is required');
+    const trust = input.trust ? readAuthorityFile(input.trust) : undefined;
+    const route = {
+      ...settings.fetch,
+      proxy: parseProxy(input) ?? settings.fetch.proxy,
+      allowPrivate: ALL_RANGES,
+    };
+    return selectBackup(
+      s3Store({ ...route, url: location, region, accessKeyId, secretKey: input.secretFile, trust }, signal),
+      name,
+    );
+  }
+  if (statSync(location).isDirectory()) return selectBackup(folderStore(location), name);
+  return { [Symbol.asyncIterator]: () => createReadStream(location)[Symbol.asyncIterator]() };
+}
+
+/** On a new machine, `fetch.proxy` is still inside the backup. */
+function parseProxy({
+  proxy: url,
+  proxyUser: user,
+  proxyPasswordFile,
+}: SourceInput): ProxySettings | undefined {
+  if ((url ?? user ?? proxyPasswordFile) === undefined) return undefined;
+  const result = proxySettings.safeParse({ url, user, passwordFile: proxyPasswordFile });
+  if (result.success) return result.data;
+  throw new UsageError(
+    '--proxy takes an address such as http://proxy.example.org:3128; give credentials with both --proxy-user and --proxy-password-file',
+  );
+}
+
+async function selectBackup(
+  store: BackupStore,
+  name: string | undefined,
+): Promise<AsyncIterable<Uint8Array>> {
+  const stored = await store.list();
+  if (stored.length === 0) throw new CommandFailed('No Sealgate backup was found. Check the location.');
+  const newest = stored.filter((backup, i) => stored.findIndex(({ node }) => node === backup.node) === i);
+  const [match, another] = name === undefined ? newest : stored.filter((backup) => backup.name === name);
+  if (match && !another) return store.get(match.name);
+  const problem = match ? 'There are backups of several gateways.' : 'There is no backup of this name.';
+  throw new CommandFailed(
+    [
+      `${problem} Choose one with --name. The newest of each gateway:`,
+      ...newest.map((backup) => `  ${backup.name}`),
+    ].join('\n'),
+  );
+}
+
+const describeBackup = ({ manifest, signer, proof }: VerifiedBackup, request: RestoreRequest): Lines => [
+  `Backup of ${manifest.gateway} (${manifest.hostname}), made ${formatTime(manifest.madeAtMs)} UTC by Sealgate ${manifest.version}`,
+  `Signed by ${signer}${request.signer === null ? ': compare this with your notes. Anyone can encrypt a file to your public key.' : ', as expected.'}`,
+  `Tested: ${describeProof(proof)}.`,
+  manifest.leftOut.map(
+    ({ entry, path }) => `Not in the backup; restore it separately: ${path} (${entry.join('.')})`,
+  ),
+];
+
+async function testBackup({ print }: CommandContext, request: RestoreRequest): Promise<void> {
+  const { verifiedBackup } = await loadRestorer();
+  const directory = mkdtempSync(join(tmpdir(), 'sealgate-restore-'));
+  const cleanUp = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+  // The directory gives access to every private key, so it must not survive an interruption.
+  for (const signal of ['SIGINT', 'SIGTERM'])
+    process.once(signal, () => {
+      cleanUp();
+      process.exit(1);
+    });
+  const result = await verifiedBackup(request, directory, false).finally(cleanUp);
+  print(result, describeBackup(result, request), 'This was only a test: nothing was restored.');
+}
+
+async function restore(
+  { layout, settings, print }: CommandContext,
+  request: RestoreRequest,
+  settingsPath: string | undefined,
+  withMail: boolean,
+): Promise<void> {
+  const { restoreBackup } = await loadRestorer();
+  const settingsFile = settingsPath === undefined ? settingsFileOf(settings) : resolve(settingsPath);
+  const result = await restoreBackup(request, { layout, settingsFile, withMail });
+  const written = result.settings;
+  print(
+    result,
+    describeBackup(result, request),
+    `Restored into ${layout.root}.`,
+    written && [
+      `Settings: ${written.file}`,
+      !!written.before && `  the previous file is kept as ${written.before}`,
+      written.changed.map(({ entry, path }) => `  ${entry} is now ${path}`),
+    ],
+    result.proof.mails > 0 &&
+      (withMail
+        ? 'Its undelivered messages are sent after the start, including any that the old gateway has delivered since.'
+        : 'Its undelivered messages were left out.'),
+    'Changes since the backup are lost: repeat revocations and erasures, and disable operators who have left.',
+    result.isMember && 'It is a member of a cluster: read "Restore from a backup" in clustering.md first.',
+    `Make sure that the old gateway stays off, then: ${startCommandOf(layout.root, `sealgate start ${written ? `--config ${written.file}` : `--data ${layout.root}`}`)}`,
+  );
+}

@@ -1,0 +1,179 @@
+/** `sealgate routes` and `tls`: where outgoing mail goes, and how the connection is secured. */
+
+import { Resolver } from 'node:dns/promises';
+import { parseMailbox } from '#domain/formats/address/address.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import { explainRoute, type RouteExplained } from '#node/mail/routing/explain-route.ts';
+import { arg, type Commands, command, option, UsageError } from '../core/command.ts';
+import { type Columns, type Lines, plural, singleLines, table } from '../core/output.ts';
+import { integer } from '../core/values.ts';
+
+const DNS_TIMEOUT_MS = 3000;
+
+export const commands: Commands = {
+  'routes list': command({
+    summary: 'List the routes of this gateway (send.routes in sealgate.yaml)',
+    async run({ settings, print }) {
+      const { routes } = settings.send;
+      print(
+        routes,
+        table(routes, {
+          row: (r) => routes.indexOf(r) + 1,
+          domain: (r) => r.domain,
+          to: (r) => [r.host, ...(r.otherHosts ?? [])].join(' '),
+          port: (r) => r.port,
+          tls: (r) => r.tls,
+          user: (r) => r.user ?? '',
+        }),
+        !routes.some(({ domain }) => domain === '*') && 'all other domains: their MX hosts',
+      );
+    },
+  }),
+
+  'routes explain': command({
+    summary: 'Show which server receives mail for an address, and why',
+    args: { address: arg('ADDRESS') },
+    async run({ settings, print }, { address }) {
+      const mailbox = parseMailbox(address);
+      if (!mailbox.ok) throw new UsageError('ADDRESS must be an email address');
+      const route = explainRoute(settings, mailbox.address.text);
+      const hops = await Promise.all(route.hops.map(describeHop));
+      print(
+        route,
+        describeMatch(route),
+        `to ${hops.join(route.takeTurns ? ' and, in rotation, ' : ', otherwise ')}`,
+        `TLS ${route.tls}${route.user === null ? '' : `, authenticated as ${route.user}`}`,
+        `at most ${route.connectionsMax} connections${route.mailsPerMinute === null ? '' : `, ${route.mailsPerMinute} messages per minute`}`,
+        `retried after ${route.retryAfterMs.map(formatDuration).join(', ')}; expires after ${formatDuration(route.lifetimeMs)}`,
+      );
+    },
+  }),
+
+  'tls check': command({
+    summary: 'Show how connections to a domain are secured; sends no mail',
+    args: { domain: arg('DOMAIN') },
+    async run({ api, print }, input) {
+      const check = await api.tlsOut.check.query(input);
+      print(check, singleLines(formatCheck(check)));
+      return check.problem === '';
+    },
+  }),
+
+  'tls results': command({
+    summary: "Show the TLS results of this gateway's outgoing connections",
+    options: { days: option(integer(1, 30), 'Number of days to cover', '7') },
+    async run({ api, print }, input) {
+      const result = await api.tlsOut.statistics.query(input);
+      const { domains, succeeded, failed } = result;
+      print(
+        result,
+        `${plural(succeeded, 'connection')} succeeded, ${failed} failed.`,
+        domains.length > 0 && table(domains, RESULT_COLUMNS),
+        result.isCut && `showing the ${domains.length} domains with the most failures and connections`,
+      );
+      return failed === 0;
+    },
+  }),
+
+  'tls reports': command({
+    summary: 'Summarise the TLS reports that others sent about your mail servers',
+    details: 'Only reports that passed through this gateway are included.',
+    options: { days: option(integer(1, 366), 'Number of days to cover', '7') },
+    async run({ api, print }, input) {
+      const rows = await api.tlsOut.reported.query(input);
+      print(
+        rows,
+        rows.length === 0
+          ? 'No reports have arrived. To receive them, publish a _smtp._tls record for your domain.'
+          : table(rows, {
+              ...RESULT_COLUMNS,
+              'reported by': (r) => `${r.by.join(', ')}${r.isUnproven ? ' (not verified)' : ''}`,
+            }),
+      );
+      return rows.every(({ failed }) => failed === 0);
+    },
+  }),
+};
+
+function describeMatch({ row, pattern, passedOver }: RouteExplained): string {
+  if (row === null) return `no row of send.routes matches ${pattern}, so DNS decides`;
+  const rows = passedOver.join(', ');
+  const others = passedOver.length > 1 ? `rows ${rows} also match` : `row ${rows} also matches`;
+  return `row ${row} of send.routes matches: ${pattern}${rows && ` (${others}; the first match wins)`}`;
+}
+
+async function describeHop({ host, mx, port }: RouteExplained['hops'][number]): Promise<string> {
+  if (mx === null) return `${host}:${port}`;
+  const servers = await new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 1 }).resolveMx(mx).then(
+    (records) =>
+      records
+        .sort((a, b) => a.priority - b.priority)
+        .map(({ exchange }) => exchange)
+        .join(', '),
+    (error: NodeJS.ErrnoException) => `DNS error: ${error.code ?? 'no response'}`,
+  );
+  return `the mail servers of ${mx} (${servers}), port ${port}`;
+}
+
+const UNITS = [
+  [86_400_000, 'd'],
+  [3_600_000, 'h'],
+  [60_000, 'min'],
+  [1000, 's'],
+] as const;
+
+function formatDuration(ms: number): string {
+  const [unitMs, unit] = UNITS.find(([size]) => ms >= size) ?? [1, 'ms'];
+  return `${Math.round((ms / unitMs) * 10) / 10} ${unit}`;
+}
+
+const RESULT_COLUMNS: Columns<
+  Pick<Output<'tlsOut.reported'>[number], 'domain' | 'succeeded' | 'failed' | 'faults'>
+> = {
+  domain: (r) => r.domain,
+  succeeded: (r) => r.succeeded,
+  failed: (r) => r.failed,
+  reason: (r) => r.faults.map(({ type, host }) => `${type}${host && ` (${host})`}`).join(', ') || '-',
+};
+
+const SECURITY = {
+  proven: 'encrypted, and only to the verified server',
+  named: 'encrypted, with a valid certificate; the DNS records that name the server are not signed',
+  encrypted: 'encrypted; the server is not verified',
+  offered: 'encrypted if the server offers it, otherwise in clear text',
+  clear: 'in clear text',
+  closed: 'later: it is deferred for now',
+};
+const MECHANISMS = { dane: 'DANE', 'mta-sts': 'MTA-STS', '': '-' };
+
+function formatCheck({
+  domain,
+  safety,
+  route,
+  isSigned,
+  mtaSts,
+  problem,
+  hosts,
+  reports,
+}: Output<'tlsOut.check'>): Lines {
+  const summary = `Mail to ${domain} is sent ${SECURITY[safety]}.`;
+  if (route)
+    return [summary, `The mailer table sends it to ${route.host}:${route.port}, tls: ${route.level}.`];
+  const dane = isSigned
+    ? 'the names of the mail servers are protected by DNSSEC'
+    : 'not possible: the resolver finds no DNSSEC signatures';
+  return [
+    summary,
+    problem !== '' && `!  ${problem}`,
+    '',
+    table(hosts, {
+      'mail server': (h) => h.host,
+      'mail is sent': (h) => (h.problem === '' ? SECURITY[h.safety] : `not now: ${h.problem}`),
+      by: (h) => MECHANISMS[h.by],
+    }),
+    '',
+    `DANE     ${isSigned === null ? 'off: no validating resolver is configured (send.resolver)' : dane}`,
+    `MTA-STS  ${mtaSts ? `${mtaSts.mode}, for ${mtaSts.mx.join(' ')}, ${mtaSts.days} days` : 'no policy'}`,
+    `Reports  ${reports.join(' ') || 'not requested'}`,
+  ];
+}

@@ -1,0 +1,114 @@
+/** `sealgate setup`: the setup wizard without a browser. */
+
+import { stringify } from 'yaml';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Input, Output } from '#node/admin/client/api.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { readWrittenText } from '#node/platform/config/written-text.ts';
+import { arg, type Commands, command, dryRunOptions, flag, need, option, required } from '../core/command.ts';
+import { flatten, indent } from '../core/output.ts';
+import { awaitRestart, describeSettingsOutcome, formatSettingChanges } from './config.ts';
+
+type Finding = Output<'setup.check'>[number];
+
+const LABELS = { good: 'ok     ', calm: 'note   ', warn: 'warning', bad: 'error  ' };
+
+const formatFinding = ({ tone, text }: Finding): string => `${LABELS[tone]}  ${text}`;
+const isError = ({ tone }: Finding): boolean => tone === 'bad';
+
+const formatPlan = (plan: Output<'setup.plan'>): string[] =>
+  flatten([
+    plan.leavesTryOut && 'Demo mode ends: from now on mail really leaves this machine.',
+    plan.addedDomains.map((domain) => `The mail domain ${domain} is added.`),
+    plan.removedDomains.map((domain) => `The demo mail domain ${domain} is removed.`),
+    plan.authority !== null && `"${plan.authority}" replaces the CA and all its certificates.`,
+    plan.book !== null && `The rule set ${plan.book} replaces the published rules.`,
+    formatSettingChanges(plan.settings),
+    plan.findings.map(formatFinding),
+  ]);
+
+export const commands: Commands = {
+  'setup show': command({
+    summary: 'Print the setup answers as YAML, and the settings for your mail server',
+    async run({ api, print }) {
+      const state = await api.setup.state.query();
+      print(
+        state,
+        indent('# ', [
+          state.tryOut && 'This gateway is in demo mode: no mail leaves this machine.',
+          Object.keys(state.answers).length === 0 &&
+            'No answers yet. Provide them with: sealgate setup load FILE',
+          state.inside !== null && `Your mail server sends outgoing mail to ${state.inside}.`,
+          indent('  ', state.lines?.split('\n')),
+        ]),
+        stringify(state.answers).trimEnd(),
+      );
+    },
+  }),
+
+  'setup load': command({
+    summary: 'Save the answers in a YAML file',
+    details: 'Nothing changes until `setup apply`. See docs/install/first-run.md.',
+    args: { file: arg('FILE') },
+    async run({ api, print }, { file }) {
+      const yaml = readYaml(readWrittenText(file).text);
+      if ('problems' in yaml)
+        throw new CommandFailed(
+          yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`).join('\n'),
+        );
+      await api.setup.answer.mutate({ answers: yaml.value as Input<'setup.answer'>['answers'] });
+      print({ done: true }, 'saved; test them with: sealgate setup check');
+    },
+  }),
+
+  'setup check': command({
+    summary: 'Test DNS, ports, your mail server and the smart host; sends no mail',
+    options: { partner: option('ADDRESS', 'External address to test delivery with') },
+    async run({ api, print }, { partner }) {
+      const { answers } = await api.setup.state.query();
+      const findings = await api.setup.check.mutate({ answers, partner });
+      print(findings, findings.length > 0 ? findings.map(formatFinding) : 'there are no answers to test');
+      return !findings.some(isError);
+    },
+  }),
+
+  'setup apply': command({
+    summary: 'Configure the gateway from the answers',
+    options: {
+      leaveDemo: flag('Leave demo mode, which otherwise stays on and opens no port'),
+      ...dryRunOptions,
+    },
+    async run({ api, print }, { leaveDemo: leaveTryOut, dryRun, reason }) {
+      const plan = await api.setup.plan.query({ leaveTryOut });
+      const lines = formatPlan(plan);
+      if (dryRun) {
+        print(plan, lines.length > 0 ? lines : 'nothing would change');
+        return !plan.findings.some(isError);
+      }
+      const outcome = await awaitRestart(
+        api,
+        await api.setup.carryOut.mutate({ leaveTryOut, reason: need(reason, 'reason') }),
+      );
+      print({ ...plan, ...outcome }, lines, describeSettingsOutcome(outcome));
+      return outcome.kind !== 'put-back';
+    },
+  }),
+
+  'setup send-test': command({
+    summary: 'Send a test message through your mail server and the gateway',
+    options: { from: required('ADDRESS', 'Sender'), to: required('ADDRESS', 'Recipient') },
+    async run({ api, print }, { from, to }) {
+      const result = await api.setup.sendTestMail.mutate({ sender: from, recipient: to });
+      print(result, formatFinding(result.finding), `To follow it: sealgate trace --from ${from} --to ${to}`);
+      return result.finding.tone === 'good';
+    },
+  }),
+
+  'setup dismiss': command({
+    summary: 'Stop offering the setup wizard in the admin UI',
+    async run({ api, print }) {
+      await api.setup.decline.mutate({});
+      print({ done: true }, 'done; the wizard is still available under System');
+    },
+  }),
+};

@@ -1,0 +1,126 @@
+/** `sealgate sign-in`: two-factor authentication, single sign-on, and the break-glass account. */
+
+import type { Input, Output } from '#node/admin/client/api.ts';
+import { readAuthorityFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
+import { type Commands, command, option, reason, required, UsageError } from '../core/command.ts';
+import { formatTime, type Lines, plural, table } from '../core/output.ts';
+import { onOff, valueType } from '../core/values.ts';
+
+export const sessionTable = (rows: Output<'signIn.sessions'>): Lines =>
+  table(rows, {
+    session: (r) => r.id,
+    operator: (r) => r.operator,
+    method: (r) => r.method,
+    from: (r) => r.address,
+    since: (r) => formatTime(r.openedAtMs),
+    'last used': (r) => formatTime(r.usedAtMs),
+  });
+
+const formatPolicy = ({ secondFactor, confirmDangerous }: Output<'signIn.setPolicy'>): Lines => [
+  `two-factor authentication required: ${secondFactor ? 'on' : 'off'}`,
+  `re-authentication before dangerous actions: ${confirmDangerous ? 'on' : 'off'}`,
+];
+
+/** Group names may contain commas and equals signs. */
+const roleMapping = valueType('"VALUE=ROLE;…"', (text, label) =>
+  text.split(';').map((pair) => {
+    const [, value, role] = /^(.+)=([^=]+)$/.exec(pair) ?? [];
+    if (value === undefined) throw new UsageError(`${label}: ${pair} is not VALUE=ROLE`);
+    return { value, role } as NonNullable<Input<'signIn.setProvider'>['roles']>[number];
+  }),
+);
+
+export const commands: Commands = {
+  'sign-in show': command({
+    summary: "Show the sign-in settings and each operator's second factors",
+    supportsAt: true,
+    async run({ api, print }) {
+      const state = await api.signIn.state.query();
+      const { provider, breakGlass, breakGlassUses: uses } = state;
+      print(
+        state,
+        formatPolicy(state.policy),
+        `identity provider: ${provider ? `${provider.name} (${provider.issuer})` : 'none'}`,
+        `break-glass account: ${breakGlass ? `${breakGlass.id}${breakGlass.enabled ? '' : ' (disabled)'}` : 'none'}`,
+        uses.length > 0 && ['unacknowledged uses:', sessionTable(uses)],
+        '',
+        table(state.accounts, {
+          operator: (a) => a.id,
+          app: (a) => (a.appSinceMs === null ? '-' : 'yes'),
+          passkeys: (a) => a.passkeys.map(({ name }) => name).join(', ') || '-',
+          'recovery codes': (a) => a.recoveryCodes,
+          'subject at the provider': (a) => a.subject,
+        }),
+      );
+    },
+  }),
+
+  'sign-in set-policy': command({
+    summary: 'Change the sign-in requirements',
+    options: {
+      secondFactor: option(onOff, 'Require two-factor authentication'),
+      confirmDangerous: option(onOff, 'Require re-authentication before dangerous actions'),
+      reason,
+    },
+    async run({ api, print }, input) {
+      const policy = await api.signIn.setPolicy.mutate(input);
+      print(policy, formatPolicy(policy));
+    },
+  }),
+
+  'sign-in set-provider': command({
+    summary: 'Set up single sign-on with an OpenID Connect provider',
+    details: 'Replaces all provider settings except the secret.',
+    options: {
+      name: required('NAME', 'Name shown on the sign-in page'),
+      issuer: required('URL', 'Issuer URL'),
+      clientId: required('ID', 'Client ID'),
+      pages: required('URL,…', 'URLs of the admin UI'),
+      secretFile: option('FILE', 'File that contains the client secret'),
+      trust: option('FILE', "CA that issued the provider's TLS certificate"),
+      scopes: option('"SCOPE SCOPE"', 'Scopes to request'),
+      rolesClaim: option('CLAIM', 'Claim that determines the roles'),
+      roles: option(roleMapping, 'Role for each value of that claim'),
+      reason,
+    },
+    async run({ api, print }, { secretFile, trust, roles = [], ...input }) {
+      const pages = input.pages.split(',');
+      await api.signIn.setProvider.mutate({
+        ...input,
+        pages,
+        roles,
+        secret: secretFile && readPasswordFile(secretFile),
+        trust: trust && readAuthorityFile(trust),
+      });
+      const returns = pages.map((page) => `${new URL(page).origin}/sign-in/return`);
+      print({ returns }, 'done; the provider must allow these redirect addresses:', returns);
+    },
+  }),
+
+  'sign-in remove-provider': command({
+    summary: 'Turn off single sign-on; everyone signs in with a password again',
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.signIn.removeProvider.mutate(input);
+      print({ done: true }, 'done');
+    },
+  }),
+
+  'sign-in break-glass': command({
+    summary: 'Create the emergency account or reset its password, shown once',
+    options: { reason },
+    async run({ api, print }, input) {
+      const account = await api.signIn.makeBreakGlass.mutate(input);
+      print(account, `name ${account.id}, password, shown only now: ${account.password}`);
+    },
+  }),
+
+  'sign-in acknowledge': command({
+    summary: 'Clear the alert about use of the break-glass account',
+    options: { reason },
+    async run({ api, print }, input) {
+      const uses = await api.signIn.acknowledgeBreakGlass.mutate(input);
+      print(uses, `${plural(uses.length, 'use')} acknowledged`, sessionTable(uses));
+    },
+  }),
+};

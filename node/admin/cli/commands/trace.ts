@@ -1,0 +1,279 @@
+/** `sealgate trace`: message tracking. */
+
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import { causeOf, MAIL_STATES, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
+import { LEFT_WORDS } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
+import {
+  type CommandContext,
+  type Commands,
+  command,
+  flag,
+  option,
+  optionalArg,
+  UsageError,
+} from '../core/command.ts';
+import { flatten, formatTime, indent, type Lines, printable, table } from '../core/output.ts';
+import { ALL_HINT, followCursor, listOptions, printRows, sortOrder } from '../core/paging.ts';
+import { plainWords } from '../core/plain-words.ts';
+import { oneOf, orEmpty, timeOrAge } from '../core/values.ts';
+import { formatRuleEvaluation } from './policy-explain.ts';
+
+type Trace = NonNullable<Output<'mails.get'>['mail']>;
+type Row = Output<'mails.list'>['rows'][number];
+
+const SCREEN_ROWS = 50;
+const REQUEST_ROWS_MAX = 1_000; // The most that the gateway returns per request.
+
+export const commands: Commands = {
+  trace: command({
+    summary: 'Search recent messages on all gateways, or show the trace of one',
+    details: 'With an ID, shows every step and the reasons for each decision.',
+    args: { spoolId: optionalArg('ID') },
+    options: {
+      replay: flag('Repeat the decision with the rules of that time, showing each condition'),
+      search: option('TEXT', 'Search for words or a message ID', ''),
+      from: option('ADDRESS', 'Only messages from this sender'),
+      to: option('ADDRESS', 'Only messages to this recipient'),
+      since: option(orEmpty(timeOrAge), 'Start of the period: a time, or an age such as 2h'),
+      until: option(orEmpty(timeOrAge), 'End of the period'),
+      state: option(orEmpty(oneOf(MAIL_STATES, 'STATE')), `Only this state: ${MAIL_STATES.join(', ')}`),
+      rule: option('NAME', 'Only messages decided by this rule'),
+      sentAs: option(orEmpty(oneOf(LEFT_WORDS, 'METHOD')), `Only messages sent as: ${LEFT_WORDS.join(', ')}`),
+      server: option('NAME', 'Only messages exchanged with this server'),
+      ...listOptions({ time: 'atMs', from: 'sender', to: 'recipients', state: 'state' }),
+    },
+    async run(context, input) {
+      if (input.spoolId) return showMessage(context, input.spoolId, input.replay);
+      if (input.replay) throw new UsageError('--replay requires a message ID');
+      // The gateway returns traces in time order only; any other order is applied here.
+      const order = sortOrder(input);
+      const isOldestFirst = order === 'atMs';
+      const filters = {
+        search: input.search,
+        state: input.state ?? null,
+        left: input.sentAs,
+        from: input.from || undefined,
+        to: input.to || undefined,
+        rule: input.rule || undefined,
+        server: input.server || undefined,
+        sinceMs: input.since,
+        untilMs: input.until,
+        order: isOldestFirst ? order : undefined,
+      };
+      const result = await followCursor(input.all ? Infinity : SCREEN_ROWS, (before, remaining) =>
+        context.api.mails.list.query({ ...filters, before, limit: Math.min(remaining, REQUEST_ROWS_MAX) }),
+      );
+      const rows = order?.endsWith('atMs') ? result.rows : sortedRows(result.rows, order);
+      const gaps = flatten([
+        result.isTruncated && `the ${isOldestFirst ? 'oldest' : 'newest'} ${rows.length}; ${ALL_HINT}`,
+        indent('!  ', result.pages.flatMap(({ silent }) => silent).map(describeUnreachable)),
+      ]);
+      const lines = table(rows, {
+        id: (r) => r.spoolId,
+        time: (r) => formatTime(r.atMs),
+        from: (r) => r.sender ?? '<>',
+        to: (r) => r.recipients.join(' '),
+        state: (r) => r.state,
+        protection: describeProtection,
+        gateway: rows.some(({ gateways }) => gateways.length > 0) && formatGateways,
+      });
+      printRows(context, rows, lines, [...new Set(gaps)]);
+      return true;
+    },
+  }),
+};
+
+async function showMessage(
+  { api, print }: CommandContext,
+  spoolId: string,
+  isReplay: boolean,
+): Promise<boolean> {
+  const { mail, silent } = await api.mails.get.query({ spoolId });
+  const unreachable = silent.map(describeUnreachable);
+  if (!mail) throw new CommandFailed([`No message has the ID ${spoolId}.`, ...unreachable].join(' '));
+  if (!isReplay) {
+    print(mail, formatTrace(mail), indent('!  ', unreachable));
+    return true;
+  }
+  const replay = await api.decisions.replay.mutate({ spoolId: mail.spoolId });
+  print(replay, formatReplay(replay));
+  return replay.recipients.every(({ differences }) => differences.length === 0);
+}
+
+const ON_ARRIVAL = {
+  opened: 'decrypted',
+  'not-opened': 'could not be decrypted',
+  valid: 'signature valid',
+  gateway: "signed by the sender's gateway",
+  'not-verified': 'signature NOT valid',
+  around: 'signed outside the encryption',
+  unchecked: 'certificate revocation not checked',
+};
+
+/** The protection on arrival if there was any, otherwise on departure: a message decrypted for its reader is not "unencrypted". */
+export function describeProtection({ verdict, protections }: Pick<Row, 'verdict' | 'protections'>): string {
+  if (verdict?.writtenIn) return `written in ${verdict.writtenIn.place}`;
+  const { encryption = 'none', signature = 'none' } = verdict ?? {};
+  const signed = verdict?.signedAround ? 'around' : verdict?.revocationUnknown ? 'unchecked' : signature;
+  const arrived = ([encryption, signed] as const).flatMap((code) =>
+    code === 'none' ? [] : [ON_ARRIVAL[code]],
+  );
+  return (arrived.length > 0 ? arrived : protections).join(', ');
+}
+
+const formatActor = (actor: string): string =>
+  actor === 'cli' ? 'the command line' : actor.replace(/^operator\//, '');
+
+const formatGateways = ({ gateways }: Pick<Row, 'gateways'>): string =>
+  gateways.map(({ name, isCopy }) => (isCopy ? `${name} (copy)` : name)).join(', ');
+
+const describeUnreachable = ({ name, hasCopy }: Output<'mails.get'>['silent'][number]): string =>
+  `${name} is not responding: its messages are ${hasCopy ? 'shown from the copy on another gateway' : 'missing here'}.`;
+
+/** What the rules decided. The timeline shows whether delivery succeeded. */
+const DECISIONS = {
+  delivered: 'queued',
+  deleted: 'deleted by rule',
+  hold: 'quarantined',
+  'back-to-sender': 'bounced',
+};
+
+function formatTrace(trace: Trace): Lines {
+  const { session, decision } = trace;
+  const proof = session?.device
+    ? `, authenticated by ${session.device.provenBy}: ${session.device.name}`
+    : session?.cloud
+      ? `, authenticated as ${session.cloud}`
+      : '';
+  const head = [
+    `${trace.spoolId}  ${formatTime(trace.atMs)}  ${trace.sender ?? '<>'}  ${trace.sizeBytes} bytes  ${trace.state}`,
+    session && `received on ${session.listener} (${session.zone}) from ${session.peerAddress}${proof}`,
+    trace.gateways.length > 0 && `on ${formatGateways(trace)}`,
+    trace.looks.map(({ atMs, by }) => `${formatTime(atMs)} decision replayed by ${formatActor(by)}`),
+  ];
+  const timeline = ['', trace.timeline.map(formatStep)];
+  if (!decision) return [head, trace.state === 'deleted' && timeline];
+  const onArrival = describeProtection({ verdict: rowOf(trace).verdict, protections: [] });
+  return [
+    head,
+    onArrival !== '' && `protection on arrival: ${onArrival}`,
+    `decided at log position ${decision.position}, with the rules from position ${decision.ruleBookPosition}`,
+    `stages ${decision.stages.map(({ stage, us }) => `${stage} ${(us / 1000).toFixed(1)} ms`).join(', ')}`,
+    decision.recipients.map((recipient, i) => {
+      const summary = trace.answers[i];
+      return [
+        `${recipient.recipient}: ${DECISIONS[recipient.end]}${recipient.why ? ` (${plainWords(causeOf(recipient))})` : ''}`,
+        indent('  ', [
+          summary && formatSummary(summary),
+          recipient.reasons.map(plainWords),
+          recipient.copies.map((copy) => `→ ${copy.deliverTo}: ${copy.protection}`),
+        ]),
+      ];
+    }),
+    timeline,
+  ];
+}
+
+const METHODS: Readonly<Record<string, string>> = {
+  smime: 'S/MIME',
+  openpgp: 'OpenPGP',
+  pdf: 'a PDF password',
+  webmail: 'webmail',
+};
+
+/** The deciding factor, in one sentence. */
+function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
+  const rule = summary.rule === '' ? 'no rule' : `the rule "${summary.rule}"`;
+  switch (summary.kind) {
+    case 'encrypted':
+      return `Encrypted with ${METHODS[summary.method] ?? summary.method}, as required by ${rule}.`;
+    case 'mailbox':
+      return `Stored in the recipient's webmail mailbox, as required by ${rule}.`;
+    case 'encrypted-before':
+      return 'Not encrypted again: the sender had already encrypted it.';
+    case 'not-possible':
+      return `Not encrypted: encryption with ${summary.missing.map((method) => METHODS[method] ?? method).join(', ')} was not possible, and ${rule} allows sending it unencrypted.`;
+    case 'not-asked':
+      return `Not encrypted: ${rule} does not require it.`;
+    case 'meeting':
+      return 'Not encrypted, because of the setting for meeting requests.';
+    case 'inside':
+      return 'Not encrypted: the message is internal.';
+    case 'held':
+      return `Quarantined${summary.rule === '' ? '' : ` by ${rule}`}: ${plainWords(summary.why)}.`;
+    case 'returned':
+      return `Bounced: ${plainWords(summary.why)}.`;
+    case 'deleted':
+      return `Deleted by ${rule}.`;
+  }
+}
+
+const STEPS: Readonly<Record<Trace['timeline'][number]['what'], string>> = {
+  received: 'received',
+  queued: 'queued',
+  hold: 'quarantined',
+  'back-to-sender': 'bounced',
+  deleted: 'deleted by rule',
+  'attempt-delivered': 'delivered',
+  'attempt-deferred': 'deferred',
+  'attempt-failed': 'failed',
+  'attempt-deleted': 'deleted',
+  'attempt-stopped': 'put on hold',
+  'attempt-resumed': 'resumed',
+  'act-released': 'released',
+  'act-released-past-rule': 'released, skipping the rule that quarantined it',
+  'act-returned': 'bounced',
+  'act-dropped': 'deleted',
+  'mailbox-read': 'read in webmail',
+  'mailbox-answered': 'replied to in webmail',
+  'mailbox-ended': 'expired unread and deleted from the mailbox',
+  'mailbox-taken-back': 'recalled unread',
+  'mailbox-was-read': 'not recalled: already read',
+  'mailbox-was-gone': 'not recalled: already deleted',
+};
+
+/** `2026-12-20 09:00:01  +1.2 s  delivered: mx.partner.example 250 Ok  (bob@partner.example)` */
+function formatStep({
+  atMs,
+  afterMs,
+  what,
+  recipients,
+  host,
+  answer,
+  by,
+  reason,
+}: Trace['timeline'][number]): string {
+  const elapsed = `+${(afterMs / 1000).toFixed(1)} s`.padStart(10);
+  const actor = by && ` by ${formatActor(by)}${reason && `: ${reason}`}`;
+  const reply = [host, printable(plainWords(answer))].filter(Boolean).join(' ');
+  const to = what === 'received' ? '' : `  (${recipients.join(', ')})`;
+  return `${formatTime(atMs)} ${elapsed}  ${STEPS[what]}${actor}${reply && `: ${reply}`}${to}`;
+}
+
+const DIFFERENCES = {
+  rule: 'rule',
+  result: 'result',
+  reasons: 'reasons',
+  details: 'details of the copies',
+  trace: 'trace',
+};
+
+const formatReplay = ({ recipients, missing, silent }: Output<'decisions.replay'>): Lines => [
+  recipients.map((one) => [
+    `${one.recipient}: ${plainWords(one.result)}`,
+    `  decided ${formatTime(one.atMs)}${one.gateway && ` on ${one.gateway}`}, log position ${one.position}, rules from position ${one.ruleBook.position}`,
+    one.differences.length === 0
+      ? '  replayed: the same decision'
+      : '!  replayed: NOT the same decision. This is a bug in the gateway',
+    one.differences.map(({ what, before, now }) => [
+      `!  ${DIFFERENCES[what]} before: ${printable(before)}`,
+      `!  ${DIFFERENCES[what]} now:    ${printable(now)}`,
+    ]),
+    indent('  ', one.reasons.map(plainWords)),
+    one.asked.map(formatRuleEvaluation),
+  ]),
+  missing.map((recipient) => `${recipient}: this decision was not recorded, or its record no longer exists`),
+  silent.map((name) => `!  ${name} is not responding: its records are missing here.`),
+];

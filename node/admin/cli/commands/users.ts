@@ -1,0 +1,237 @@
+/** `sealgate users`: internal users, their seats, and erasure. */
+import { CONSEQUENCES, erasedLine, remainsLine } from '#domain/users/erasure/statement.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  flag,
+  need,
+  option,
+  optionalReason,
+  reason,
+  reasonRequired,
+  required,
+  search,
+} from '../core/command.ts';
+import {
+  flatten,
+  formatTime,
+  indent,
+  joinNames,
+  type Lines,
+  singleLines,
+  table,
+  writePrivate,
+} from '../core/output.ts';
+import { fetchPages, listOptions, pageFooter } from '../core/paging.ts';
+import { base64File, integer, orNull, out } from '../core/values.ts';
+import { importCommands } from './users-import.ts';
+
+type User = Output<'directory.person'>;
+
+const address = arg('ADDRESS');
+
+export const commands: Commands = {
+  'users list': command({
+    summary: 'List users and the keys that they have',
+    options: { search, ...listOptions({ address: 'address', name: 'name', since: 'sinceMs' }) },
+    supportsAt: true,
+    async run({ api, print }, input) {
+      const page = await fetchPages(input, (paging) =>
+        api.people.list.query({ search: input.search, ...paging }),
+      );
+      print(
+        page,
+        table(page.rows, {
+          address: (r) => r.address,
+          name: (r) => r.name,
+          keys: (r) => flatten([r.smime > 0 && 'S/MIME', r.openpgp > 0 && 'OpenPGP']).join(' ') || '-',
+          since: (r) => formatTime(r.sinceMs),
+        }),
+        pageFooter(page),
+      );
+    },
+  }),
+
+  'users show': command({
+    summary: "Show a user's attributes and groups, and the rules that test them",
+    args: { address },
+    supportsAt: true,
+    async run({ api, print }, input) {
+      const user = await api.directory.person.query(input);
+      print(user, singleLines(formatUser(user)));
+      return user.unknown === undefined;
+    },
+  }),
+
+  'users add': command({
+    summary: 'Add a user',
+    details: 'Users are also added automatically with their first message.',
+    args: { address },
+    options: { name: required('NAME', 'Full name'), reason: optionalReason },
+    async run({ api, print }, input) {
+      await api.people.enroll.mutate(input);
+      print({ address: input.address }, 'added');
+    },
+  }),
+
+  'users bulk-add': command({
+    summary: 'Add all users in a CSV or LDIF file',
+    args: { file: arg(base64File) },
+    options: { reason: optionalReason },
+    async run({ api, print }, { file, reason }) {
+      const entries = await api.people.enrollList.mutate({ ...file, reason });
+      const {
+        enrolled = [],
+        'already-known': known = [],
+        refused = [],
+      } = Object.groupBy(entries, ({ outcome }) => outcome);
+      print(
+        entries,
+        `${enrolled.length} added, ${known.length} already known, ${refused.length} refused`,
+        refused.map(({ address, note }) => `refused  ${address}  ${note}`),
+      );
+      return refused.length === 0;
+    },
+  }),
+
+  'users remove': command({
+    summary: 'Remove a user; the keys are kept for reading old mail',
+    args: { address },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.people.withdraw.mutate(input);
+      print({ address: input.address }, 'removed');
+    },
+  }),
+
+  ...importCommands,
+
+  'users seats': command({
+    summary: 'Show how many users have a seat',
+    options: {
+      limit: option(orNull(integer(1)), 'Warn when there are more'),
+      reason: reasonRequired('with --limit'),
+    },
+    supportsAt: true,
+    async run({ api, print }, { limit, reason }) {
+      if (limit !== undefined)
+        await api.directory.limitSeats.mutate({ limit, reason: need(reason, 'reason') });
+      const seats = await api.directory.seats.query();
+      print(seats, `${seats.taken} of ${seats.limit ?? 'any number'}`);
+      return seats.limit === null || seats.taken <= seats.limit;
+    },
+  }),
+
+  'users erase': command({
+    summary: 'Show or erase the data held about an internal or external user',
+    args: { address },
+    options: {
+      confirm: option('ADDRESS', 'Repeat the address to erase the data permanently, on all gateways'),
+      despiteWaiting: flag('Erase even if messages are still undelivered'),
+      reason: reasonRequired('with --confirm'),
+    },
+    async run({ api, print }, { address, confirm, despiteWaiting, reason }) {
+      if (confirm === undefined) {
+        const preview = await api.erasure.preview.query({ address });
+        return print(preview, formatErasure(preview));
+      }
+      const result = await api.erasure.erase.mutate({
+        address,
+        confirm,
+        despiteWaiting,
+        reason: need(reason, 'reason'),
+      });
+      print(
+        result,
+        `erased; the signed statement: sealgate users erasure-proof ${result.address} --out FILE`,
+      );
+    },
+  }),
+
+  'users erasures': command({
+    summary: 'List erased addresses: when, by whom and why',
+    supportsAt: true,
+    async run({ api, print }) {
+      const rows = await api.erasure.list.query();
+      print(
+        rows,
+        table(rows, {
+          address: (r) => r.address,
+          position: (r) => r.position ?? 'in progress',
+          time: (r) => formatTime(r.atMs),
+          actor: (r) => r.actor,
+          reason: (r) => r.reason,
+        }),
+      );
+    },
+  }),
+
+  'users erasure-proof': command({
+    summary: 'Write the signed statement of what was erased and what remains',
+    args: { address },
+    options: { out, position: option('N', 'Log position of the erasure (default: the latest)') },
+    async run({ api, print }, { address, out, position = null }) {
+      writePrivate(out, await api.erasure.proof.query({ address, position }));
+      print({ out }, `written to ${out}; to verify it: sealgate audit verify-erasure ${out}`);
+    },
+  }),
+};
+
+const MATCHES = { always: 'yes', never: 'no', perhaps: 'unknown' };
+
+const formatUser = ({ attributes, groups, ways: memberships, sources, rules, unknown }: User): Lines => [
+  Object.entries(attributes).map(([name, values]) => `${name}: ${values.join(', ')}`),
+  groups.length > 0 && `groups: ${joinNames(groups)}`,
+  memberships.map(({ name, through }) => through !== null && `  ${name}: through ${through}`),
+  unknown
+    ? `incomplete: the directory ${unknown.directory} has not responded`
+    : Object.keys(attributes).length + groups.length === 0 && 'in no imported list',
+  sources.map(formatSource),
+  rules.map(
+    ({ rule, condition, answer }) => `rule ${rule}: ${describeCondition(condition)}: ${MATCHES[answer]}`,
+  ),
+];
+
+function describeCondition(condition: User['rules'][number]['condition']): string {
+  const either = (values: string | readonly string[]): string => [values].flat().join(' or ');
+  if ('group' in condition) return `the ${condition.group.of} is in the group ${either(condition.group.is)}`;
+  if (!('attribute' in condition)) return Object.keys(condition).join();
+  const { of, name, matches } = condition.attribute;
+  return `${name} of the ${of} is ${either(matches)}`;
+}
+
+function formatSource({ kind, name, atMs, silence }: User['sources'][number]): string {
+  const time = atMs === null ? '' : `, ${kind === 'list' ? 'changed' : 'queried'} ${formatTime(atMs)}`;
+  return `from the ${kind} ${name}${time}${silence && `, now unavailable: ${silence}`}`;
+}
+
+function formatErasure({
+  address,
+  isPossible,
+  goes,
+  remains,
+  follows,
+  otherAddresses,
+  waiting,
+}: Output<'erasure.preview'>): Lines {
+  const section = (title: string, items: readonly string[]): Lines =>
+    items.length > 0 && [title, indent('- ', items)];
+  if (!isPossible)
+    return [
+      `Nothing that can be erased is held about ${address}.`,
+      section('May still exist:', remains.map(remainsLine)),
+    ];
+  return [
+    section('Will be erased:', goes.map(erasedLine)),
+    section(
+      'Consequences:',
+      follows.map((code) => CONSEQUENCES[code]),
+    ),
+    section('Will remain:', remains.map(remainsLine)),
+    section('Other addresses of this user, to be erased separately:', otherAddresses),
+    section('Not responding, so their undelivered messages are unknown:', waiting.silent),
+    `Nothing was erased. Erasure cannot be undone; to proceed, add --confirm ${address} --reason TEXT`,
+  ];
+}

@@ -1,0 +1,287 @@
+/** `sealgate webmail`: webmail servers, their policy, and the accounts of external users. */
+
+import { createHash, X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import type { Output } from '#node/admin/client/api.ts';
+import { withDemoWebmail } from '#node/partners/webmail/demo-settings.ts';
+import { newToken } from '#node/partners/webmail/link/pairing.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  flag,
+  option,
+  optionalReason,
+  reason,
+  search,
+  serviceOptions,
+  UsageError,
+  variadicArg,
+} from '../core/command.ts';
+import { asOwnerOf } from '../core/guard-root.ts';
+import { formatTime, type Lines, table } from '../core/output.ts';
+import { fetchPages, listOptions, pageFooter } from '../core/paging.ts';
+import { digits, oneOf, yesNo } from '../core/values.ts';
+
+type Server = Output<'webmail.servers'>[number];
+
+const GIGABYTE = 1024 ** 3;
+
+/** As operators type and read it → as the API names it. */
+const STATES = { invited: 'invited', waiting: 'told', 'in-use': 'chosen', closed: 'closed' } as const;
+const STATE_NAMES = Object.keys(STATES) as (keyof typeof STATES)[];
+
+const address = arg('ADDRESS');
+
+const passwordCommand = (procedure: 'resetPassword' | 'reopen', summary: string) =>
+  command({
+    summary,
+    details: 'The messages in the mailbox are kept.',
+    args: { address },
+    options: { reason },
+    async run({ api, print }, input) {
+      const { password } = await (procedure === 'reopen'
+        ? api.webmail.reopen
+        : api.webmail.resetPassword
+      ).mutate(input);
+      print({ password }, password);
+    },
+  });
+
+export const commands: Commands = {
+  webmail: command({ summary: 'Run a webmail server, on a separate machine', options: serviceOptions }),
+
+  'webmail status': command({
+    summary: 'Show statistics on servers, accounts and mailboxes',
+    details: 'Exits with 1 if there is a problem.',
+    async run({ api, print }) {
+      const [servers, stats] = await Promise.all([
+        api.webmail.servers.query(),
+        api.webmail.statistics.query(),
+      ]);
+      const { byState, items, refusedPosts, letters: messages, readWithinDay, answered } = stats;
+      print(
+        { servers, ...stats },
+        formatServers(servers, false),
+        `accounts: ${byState.chosen} in use, ${byState[STATES.waiting] + byState.invited} awaiting the first sign-in, ${byState.closed} closed`,
+        `messages in mailboxes: ${items ?? '-'}`,
+        `of ${messages} messages in the last 30 days: ${readWithinDay} read within a day, ${answered} replied to`,
+        refusedPosts > 0 && `!  replies that could not be accepted: ${refusedPosts}`,
+      );
+      return refusedPosts === 0 && servers.every(({ health }) => !health?.problem);
+    },
+  }),
+
+  'webmail accounts': command({
+    summary: 'List the accounts of external users',
+    options: {
+      search,
+      state: option(oneOf(STATE_NAMES), 'Only accounts in this state'),
+      ...listOptions({ address: 'address', partner: 'address', state: 'state' }),
+    },
+    supportsAt: true,
+    async run({ api, print }, input) {
+      const page = await fetchPages(input, (paging) =>
+        api.webmail.accounts.query({
+          search: input.search,
+          state: input.state ? STATES[input.state] : null,
+          ...paging,
+        }),
+      );
+      print(
+        page,
+        table(page.rows, {
+          address: (r) => r.address,
+          state: (r) => STATE_NAMES.find((name) => STATES[name] === r.state),
+          created: (r) => formatTime(r.openedAtMs),
+          'password since': (r) => formatTime(r.passwordAtMs),
+        }),
+        pageFooter(page),
+      );
+    },
+  }),
+
+  'webmail history': command({
+    summary: "Show an account's history, newest first",
+    args: { address },
+    supportsAt: true,
+    async run({ api, print }, input) {
+      const events = await api.webmail.history.query(input);
+      print(
+        events,
+        events.length === 0
+          ? `${input.address} has never had an account.`
+          : table(events, {
+              time: (e) => formatTime(e.atMs),
+              event: (e) => e.kind,
+              actor: (e) => e.actor,
+              reason: (e) => e.reason,
+            }),
+      );
+      return events.length > 0;
+    },
+  }),
+
+  'webmail reset-password': passwordCommand(
+    'resetPassword',
+    'Generate a new initial password and show it once',
+  ),
+
+  'webmail remove-factor': command({
+    summary: 'Remove the authenticator app, passkeys and recovery codes of an account',
+    args: { address },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.webmail.removeSecondStep.mutate(input);
+      print(
+        { address: input.address },
+        'removed; the user signs in with the password alone, and is notified by email',
+      );
+    },
+  }),
+
+  'webmail close': command({
+    summary: 'Close an account; the next message creates a new one',
+    args: { address },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.webmail.close.mutate(input);
+      print({ address: input.address }, 'closed');
+    },
+  }),
+
+  'webmail reopen': passwordCommand('reopen', 'Reopen a closed account and show its new password once'),
+
+  'webmail recall': command({
+    summary: 'Recall an unread message from a mailbox',
+    details: 'ID is the one that `trace` shows. The sender is notified of the result.',
+    args: { spoolId: arg('ID'), recipient: address },
+    options: { reason },
+    async run({ api, print }, { reason, ...message }) {
+      await api.webmail.recall.mutate({ ...message, reason });
+      print(message, 'recall requested; `trace` shows the result');
+    },
+  }),
+
+  'webmail servers': command({
+    summary: 'List webmail servers and their health',
+    supportsAt: true,
+    async run({ api, print, pastMs }) {
+      const rows = await api.webmail.servers.query();
+      print(rows, formatServers(rows, pastMs !== undefined));
+    },
+  }),
+
+  'webmail add': command({
+    summary: 'Add a webmail server',
+    details: 'The server prints its token at its first start.',
+    args: { name: arg('NAME'), token: arg('TOKEN') },
+    options: { reason: optionalReason },
+    async run({ api, print }, input) {
+      await api.webmail.addServer.mutate(input);
+      const { url } = await api.webmail.policy.query();
+      print(
+        { name: input.name },
+        `added${url === null ? '; next: sealgate webmail set-policy url=https://… --reason TEXT' : ''}`,
+      );
+    },
+  }),
+
+  'webmail token': command({
+    summary: 'On a webmail server: create a token for `webmail add`, valid for a day',
+    options: { newOwner: flag('Pair with a different gateway or cluster than before') },
+    async run({ settings, layout, print }, { newOwner }) {
+      const { webmail, hostname } = withDemoWebmail(settings);
+      const directory = layout.webmail;
+      const certificate = asOwnerOf(directory, () =>
+        readTextIfExists(join(directory, 'link-certificate.pem')),
+      );
+      if (!webmail || certificate === null)
+        throw new UsageError(
+          `there is no webmail server in ${layout.root}: start it first, or give its --config`,
+        );
+      const fingerprint = createHash('sha256').update(new X509Certificate(certificate).raw).digest('hex');
+      const { linkHost: host = hostname, linkPort: port } = webmail;
+      const token = asOwnerOf(directory, () =>
+        newToken(directory, { host, port, fingerprint }, { nowMs: Date.now(), forNewOwner: newOwner }),
+      );
+      print({ token }, `On a gateway, within a day: sealgate webmail add NAME ${token}`);
+    },
+  }),
+
+  'webmail remove': command({
+    summary: 'Remove a webmail server; its data stays on it',
+    args: { name: arg('NAME') },
+    options: { reason },
+    async run({ api, print }, input) {
+      await api.webmail.removeServer.mutate(input);
+      print({ name: input.name }, 'removed');
+    },
+  }),
+
+  'webmail policy': command({
+    summary: 'Show the webmail URL, retention and notification settings',
+    supportsAt: true,
+    async run({ api, print }) {
+      const policy = await api.webmail.policy.query();
+      print(
+        policy,
+        Object.entries(policy).map(([key, value]) => `${key}=${value ?? '-'}`),
+      );
+    },
+  }),
+
+  'webmail set-policy': command({
+    summary: 'Change the given settings',
+    details: '`webmail policy` prints the keys. The value - means none.',
+    args: { settings: variadicArg('KEY=VALUE') },
+    options: { reason },
+    async run({ api, print }, { settings, reason }) {
+      const current = await api.webmail.policy.query();
+      const policy = {
+        ...current,
+        ...Object.fromEntries(settings.map((setting) => parseSetting(setting, current))),
+      };
+      await api.webmail.setPolicy.mutate({ policy, reason });
+      print(policy, 'changed');
+    },
+  }),
+};
+
+/** The value gets the type of the current one. */
+function parseSetting(setting: string, current: Readonly<Record<string, unknown>>): [string, unknown] {
+  const [, key = '', text = ''] = /^([A-Za-z]+)=(.+)$/.exec(setting) ?? [];
+  if (!Object.hasOwn(current, key))
+    throw new UsageError(`${setting}: write KEY=VALUE, with one of ${Object.keys(current).join(', ')}`);
+  if (text === '-') return [key, null];
+  if (typeof current[key] === 'boolean')
+    return [key, text === 'true' || (text !== 'false' && yesNo.parse(text, key))];
+  return [key, typeof current[key] === 'number' ? digits.parse(text, key) : text];
+}
+
+function formatServers(servers: readonly Server[], isPast: boolean): Lines {
+  if (servers.length === 0) return 'There is no webmail server yet. See: sealgate webmail add';
+  return [
+    table(servers, {
+      name: (s) => s.name,
+      address: (s) => `${s.host}:${s.port}`,
+      state: (s) => (isPast ? '-' : describeHealth(s)),
+      // The time is recorded only when a server stops responding.
+      'last response': ({ health }) => (health?.problem === null ? 'now' : formatTime(health?.seenAtMs)),
+      messages: (s) => s.health?.counts?.items,
+      free: ({ health }) => health?.counts && `${(health.counts.freeBytes / GIGABYTE).toFixed(1)} GB`,
+    }),
+    servers.length === 1 &&
+      'There is only one: if its disk fails, all mailboxes are lost. Add a second server.',
+  ];
+}
+
+function describeHealth({ health }: Server): string {
+  if (health === null) return 'just added';
+  const { problem, behindSinceMs } = health;
+  if (problem !== null) return `${problem.text} (since ${formatTime(problem.sinceMs)})`;
+  return behindSinceMs === null
+    ? 'ok'
+    : `missing messages from another server since ${formatTime(behindSinceMs)}`;
+}

@@ -1,0 +1,70 @@
+/** `sealgate witness`: a third vote on a machine that processes no mail. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
+import { certificatesExpireAtMs } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { isWitness, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import { runningEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { etcdFolder, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { joinWitness, WITNESS_CERTIFICATES } from '#node/cluster/membership/join/join-witness.ts';
+import { type Commands, command, flag } from '../core/command.ts';
+import { failOn } from '../core/errors.ts';
+import { refuseForeignProgram } from '../core/guard-root.ts';
+import { joinParameters, readJoinToken } from '../core/join-token.ts';
+import { formatTime } from '../core/output.ts';
+
+const POLL_MS = 2000;
+const EXPIRY_WARNING_MS = 60 * 86_400_000;
+
+export const commands: Commands = {
+  'witness join': command({
+    summary: 'Make this machine a witness: it votes, but holds no keys or mail',
+    ...joinParameters,
+    async run({ layout, settings, print }, input) {
+      const token = await readJoinToken(input);
+      refuseForeignProgram(settings, settings.cluster.etcd.binary);
+      const result = await failOn([ClusterError], () =>
+        joinWitness({ settings, layout, address: input.address, token, nowMs: Date.now }),
+      );
+      print(
+        result,
+        `${result.node} is a witness; its etcd runs (process ${result.pid}) and votes as soon as it has caught up`,
+        'after a restart of the machine: sealgate witness start',
+      );
+    },
+  }),
+
+  'witness start': command({
+    summary: "Keep the witness's etcd running, in the foreground",
+    details: 'etcd continues to run when the command ends.',
+    options: { once: flag('Start etcd if necessary, then exit') },
+    async run({ layout, settings, print }, { once }) {
+      const file = readClusterFile(layout);
+      const self = file?.members.find(({ node }) => node === file.node);
+      if (!file || !self || !isWitness(layout))
+        throw new CommandFailed(
+          'This data directory does not belong to a witness: sealgate witness join, or sealgate start',
+        );
+      refuseForeignProgram(settings, settings.cluster.etcd.binary);
+      const expiresAtMs = certificatesExpireAtMs(layout.cluster, WITNESS_CERTIFICATES) ?? 0;
+      if (expiresAtMs - Date.now() < EXPIRY_WARNING_MS)
+        console.error(
+          `the certificates of this witness expire ${formatTime(expiresAtMs)}; renew them: sealgate cluster token --role witness, then sealgate witness join here`,
+        );
+      for (; ; await sleep(POLL_MS)) {
+        if (runningEtcd(etcdFolder(layout, file.generation)) === null) {
+          const start = {
+            state: 'existing',
+            members: [{ name: self.node, peerUrl: self.etcdPeer }],
+          } as const;
+          const { pid } = await failOn([ClusterError], () =>
+            startLocalEtcd({ settings, layout }, file, start),
+          );
+          print({ pid }, `etcd runs, process ${pid}`);
+        }
+        if (once) return;
+      }
+    },
+  }),
+};

@@ -1,0 +1,42 @@
+/**
+ * Root runs commands, but in the Debian package `web` writes the settings and each process writes its own directory. Nothing they
+ * write may take effect with root's privileges.
+ */
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
+
+const OTHERS_WRITE = 0o022;
+
+/** Call before running a program or loading a library named in the settings. A bare name is resolved in root's own search path. */
+export function refuseForeignProgram({ file }: Pick<Settings, 'file'>, path: string): void {
+  if (process.getuid?.() !== 0 || file !== PACKAGE_SETTINGS || !path.includes('/') || !existsSync(path))
+    return;
+  const open = [path, realpathSync(path)].flatMap(withFolders).find((part) => {
+    const { uid, mode } = statSync(part);
+    return uid !== 0 || (mode & OTHERS_WRITE) !== 0;
+  });
+  if (open !== undefined)
+    throw new CommandFailed(
+      `Refusing to run ${path} as root, because another user can modify ${open}. Install it under /usr or /opt.`,
+    );
+}
+
+const withFolders = (path: string): string[] =>
+  dirname(path) === path ? [path] : [path, ...withFolders(dirname(path))];
+
+/** Drops root's privileges to those of the folder's owner, so that a symbolic link in it cannot reach another user's files. */
+export function asOwnerOf<T>(folder: string, work: () => T): T {
+  const owner = statSync(folder, { throwIfNoEntry: false });
+  if (process.getuid?.() !== 0 || !owner || owner.uid === 0) return work();
+  process.setegid?.(owner.gid);
+  process.seteuid?.(owner.uid);
+  try {
+    return work();
+  } finally {
+    process.seteuid?.(0);
+    process.setegid?.(process.getgid?.() ?? 0);
+  }
+}

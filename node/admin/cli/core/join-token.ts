@@ -1,0 +1,23 @@
+/** The token for joining a cluster. As an argument it is visible in the process list, so it can also come from a file or a prompt. */
+
+import { readFileSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { arg, option, optionalArg, UsageError, type Values } from './command.ts';
+import { promptSecret } from './prompt.ts';
+
+export const joinParameters = {
+  args: { address: arg('HOST:PORT'), token: optionalArg('TOKEN') },
+  options: { tokenFile: option('FILE', 'Read the token from a file (default: prompt, or standard input)') },
+};
+
+export async function readJoinToken({
+  token,
+  tokenFile,
+}: Values<typeof joinParameters.options> & { token: string | undefined }): Promise<string> {
+  const readInput = () => (process.stdin.isTTY ? promptSecret('Token') : text(process.stdin));
+  const given =
+    tokenFile === undefined ? token : tokenFile === '-' ? undefined : readFileSync(tokenFile, 'utf8');
+  const result = (given ?? (await readInput())).trim();
+  if (result === '') throw new UsageError('a token is required');
+  return result;
+}

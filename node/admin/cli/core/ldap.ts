@@ -1,0 +1,20 @@
+/** Options for reaching an LDAP server. */
+
+import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
+import { flag, need, option, type Values } from './command.ts';
+import { serverCaFile } from './values.ts';
+
+export const ldapOptions = {
+  user: option('DN', 'Bind as this user; requires --password-file'),
+  passwordFile: option('FILE', "File that contains the user's password"),
+  base: option('DN', 'Search base', ''),
+  filter: option('FILTER', 'Search filter', ''),
+  startTls: flag('Use STARTTLS on an ldap:// connection'),
+  caFile: serverCaFile,
+};
+
+export const ldapUser = ({
+  user,
+  passwordFile,
+}: Pick<Values<typeof ldapOptions>, 'user' | 'passwordFile'>) =>
+  user === undefined ? null : { dn: user, password: readPasswordFile(need(passwordFile, 'password-file')) };

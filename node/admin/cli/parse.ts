@@ -1,0 +1,99 @@
+/** Parses the arguments and options of one command, with commander. */
+import { CommanderError, Option, Command as Parser } from 'commander';
+import { FORMER_OPTIONS } from './aliases.ts';
+import {
+  type Command,
+  GLOBAL_OPTIONS,
+  optionName,
+  type Parameter,
+  type RawValue,
+  UsageError,
+  type Values,
+} from './core/command.ts';
+
+export interface ParsedArguments {
+  readonly globals: Values<typeof GLOBAL_OPTIONS>;
+  /** Converts the command's own values, which may read files. */
+  readInput(): Record<string, unknown>;
+}
+
+const createParser = (): Parser =>
+  new Parser()
+    .helpOption(false)
+    .helpCommand(false)
+    .exitOverride()
+    .configureOutput({ outputError() {} });
+
+/** Commander's "Did you mean …?" for a mistyped name; empty if nothing is similar. */
+export function suggestion(word: string, names: Iterable<string>): string {
+  const parser = createParser();
+  for (const name of names) parser.command(name);
+  try {
+    parser.parse(['--', word], { from: 'user' });
+    return '';
+  } catch (error) {
+    return /\n\(Did you mean .*\)/.exec((error as Error).message)?.[0] ?? '';
+  }
+}
+
+export function parseArguments(name: string, command: Command, argv: readonly string[]): ParsedArguments {
+  const { args = {}, options = {}, either = [] } = command;
+  const raw: Record<string, RawValue> = {};
+  const parser = createParser().allowExcessArguments();
+  for (const [key, { type, short }] of Object.entries<Parameter>({ ...GLOBAL_OPTIONS, ...options })) {
+    const current = optionName(key);
+    const former = FORMER_OPTIONS[name]?.[current];
+    for (const long of former ? [current, former] : [current]) {
+      const option = new Option(
+        `${short && long === current ? `-${short}, ` : ''}--${long}${type ? ' <value>' : ''}`,
+      ).hideHelp(long === former);
+      option.negate = false; // `--no-tnef` is an option in its own right.
+      parser.addOption(option).on(`option:${long}`, (value?: string) => {
+        // Otherwise `--reason --dry-run` would make the change, with "--dry-run" as its reason.
+        if (value && /^-./s.test(value) && !argv.includes(`--${long}=${value}`))
+          throw new UsageError(
+            `--${long} requires a value. To pass one that begins with a dash, write --${long}=${value}`,
+          );
+        raw[key] = value ?? true;
+      });
+    }
+  }
+  try {
+    parser.parse(argv, { from: 'user' });
+  } catch (error) {
+    throw error instanceof CommanderError ? new UsageError(error.message.replace(/^error: /, '')) : error;
+  }
+
+  const words = [...parser.args];
+  const parameters = [
+    ...Object.entries(args).map(([key, parameter]) => ({
+      key,
+      parameter,
+      label: parameter.type?.choices ? optionName(key).toUpperCase() : `${parameter.type?.placeholder}`,
+      value: parameter.isVariadic ? words.splice(0) : words.shift(),
+    })),
+    ...Object.entries(options).map(([key, parameter]) => ({
+      key,
+      parameter,
+      label: `--${optionName(key)}`,
+      value: raw[key],
+    })),
+  ];
+  if (words.length > 0) throw new UsageError(`unexpected argument '${words[0]}'`);
+  const isGiven = (value: RawValue): boolean => value === true || (value?.length ?? 0) > 0;
+  const missing = parameters.find(({ parameter, value }) => parameter.isRequired && !isGiven(value));
+  if (missing) throw new UsageError(`${missing.label} is required`);
+  const alternatives = parameters.filter(({ key }) => either.includes(key));
+  if (alternatives.length > 0 && !alternatives.some(({ value }) => isGiven(value)))
+    throw new UsageError(`${alternatives.map(({ label }) => label).join(' or ')} is required`);
+
+  const globals = Object.entries(GLOBAL_OPTIONS).map(([key, option]) => [key, option.read(raw[key], key)]);
+  return {
+    // Some commands have an `--at` of their own, with another meaning.
+    globals: { ...Object.fromEntries(globals), ...('at' in options && { at: undefined }) },
+    readInput: () =>
+      Object.fromEntries(
+        parameters.map(({ key, parameter, label, value }) => [key, parameter.read(value, label)]),
+      ),
+  };
+}

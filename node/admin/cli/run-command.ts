@@ -1,0 +1,60 @@
+/** Runs one command: parses its arguments, connects to the gateway, and prints its result or error. */
+import { momentText } from '#node/admin/audit/moment.ts';
+import { adminClient, type OperatorPassword } from '#node/admin/client/admin-client.ts';
+import { createApi } from '#node/admin/client/api.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
+import { type Command, type CommandContext, UsageError } from './core/command.ts';
+import { failureMessage } from './core/errors.ts';
+import { moment, replayTo } from './core/moment.ts';
+import { render } from './core/output.ts';
+import { type ParsedArguments, parseArguments } from './parse.ts';
+
+/** Returns the exit code, 0 or 1. Throws `UsageError`. */
+export async function runCommand(name: string, command: Command, argv: readonly string[]): Promise<number> {
+  if (!command.run) throw new UsageError(`unexpected argument '${argv[0]}'`);
+  const { globals, readInput } = parseArguments(name, command, argv);
+  try {
+    const settings = loadSettings(globals.config, globals.data);
+    const layout = layoutOf(settings.data);
+    if (globals.at !== undefined && !command.supportsAt)
+      throw new UsageError(
+        '--at is not supported: this command makes a change, or shows data that is not in the event log',
+      );
+    const past = globals.at === undefined ? null : moment.parse(globals.at, '--at');
+    const at = past && momentText(past);
+    const operator = readCredentials(globals);
+    const input = readInput();
+    const admin = adminClient(layout, operator, at);
+    const api = createApi(admin);
+    const { json } = globals;
+    const context: CommandContext = {
+      layout,
+      settings,
+      admin,
+      api,
+      json,
+      hasOperator: operator !== null,
+      pastMs: at === null ? undefined : await replayTo(api, at),
+      print: (value, ...lines) => console.log(json ? JSON.stringify(value, null, 2) : render(lines)),
+    };
+    return (await command.run(context, input)) === false ? 1 : 0;
+  } catch (error) {
+    const message = error instanceof TextFileError ? error.message : failureMessage(error);
+    if (message === null) throw error;
+    console.error(message);
+    return 1;
+  }
+}
+
+function readCredentials({
+  operator,
+  operatorPasswordFile: file,
+  operatorCode: code,
+}: ParsedArguments['globals']): OperatorPassword | null {
+  if (operator === undefined && file === undefined && code === undefined) return null;
+  if (operator === undefined || file === undefined)
+    throw new UsageError('--operator and --operator-password-file must be given together');
+  return { name: operator, password: readPasswordFile(file), code };
+}

@@ -1,0 +1,158 @@
+/**
+ * Calls the admin API of the running gateway over its local socket.
+ *
+ * Anyone who can open the socket already owns the gateway's files, so no sign-in is needed. A caller who supplies an operator's
+ * credentials acts as that operator, which four-eyes approval requires. Every failure is a `CommandFailed` with a message for the user.
+ */
+
+import { randomUUID } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { request } from 'node:http';
+import { userInfo } from 'node:os';
+import { TRPCClientError } from '@trpc/client';
+import type { AdminRouter } from '#node/admin/server/admin-router.ts';
+import {
+  AT_HEADER,
+  CODE_HEADER,
+  REQUEST_HEADER,
+  SYSTEM_USER_HEADER,
+} from '#node/admin/server/api/request-guard.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
+import { startCommandOf } from '#node/platform/runtime/unit.ts';
+
+const BAD_CREDENTIALS =
+  'Incorrect operator name or password. With two-factor authentication, also pass an unused code: --operator-code CODE';
+
+/** Ends the command with exit code 1 and this text. The tRPC client would wrap an error of any other base class. */
+export class CommandFailed extends TRPCClientError<AdminRouter> {
+  /** The error code, if the gateway refused the request. */
+  readonly refusal: string | null;
+  constructor(message: string, refusal: string | null = null) {
+    super(message);
+    Object.setPrototypeOf(this, new.target.prototype); // The base class sets its own.
+    this.refusal = refusal;
+  }
+}
+
+/** For `catch`, where a command can continue without the result. */
+export function nullIfFailed(error: unknown): null {
+  if (error instanceof CommandFailed) return null;
+  throw error;
+}
+
+export function isAccessDenied(path: string): boolean {
+  try {
+    statSync(path);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
+  }
+}
+
+export function noGateway(layout: Layout): CommandFailed {
+  const denied = [SETTINGS_FILE, layout.webSocket].find(isAccessDenied);
+  if (denied !== undefined)
+    return new CommandFailed(
+      `Permission denied: ${denied}. Run the command as the gateway's user or as root: sudo sealgate …`,
+    );
+  return new CommandFailed(
+    `No gateway is responding in ${layout.root}. Is it running (${startCommandOf(layout.root)}), and is this its data directory?`,
+  );
+}
+
+export interface AdminClient {
+  query<T>(procedure: string, input?: unknown): Promise<T>;
+  change<T>(procedure: string, input: unknown): Promise<T>;
+}
+
+export interface OperatorPassword {
+  readonly name: string;
+  readonly password: string;
+  /** A code from the authenticator app, or a recovery code. */
+  readonly code?: string | undefined;
+}
+
+/** `at`: the point in time that every call refers to. */
+export function adminClient(
+  layout: Layout,
+  operator: OperatorPassword | null = null,
+  at: string | null = null,
+): AdminClient {
+  const user = systemUser(layout);
+  const account = operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
+  const code = operator?.code && `${randomUUID()} ${operator.code.replace(/[^\w-]/g, '')}`;
+  const call = <T>(method: 'GET' | 'POST', path: string, body: string | null): Promise<T> =>
+    new Promise((resolve, reject) => {
+      const headers = {
+        [REQUEST_HEADER]: 'cli',
+        ...(user === null ? {} : { [SYSTEM_USER_HEADER]: user.replace(/[^ -~]/g, '?') }),
+        ...(at === null ? {} : { [AT_HEADER]: at }),
+        ...(account === null ? {} : { authorization: `Basic ${account}` }),
+        ...(code ? { [CODE_HEADER]: code } : {}),
+        ...(body === null ? {} : { 'content-type': 'application/json' }),
+      };
+      const outgoing = request({ socketPath: layout.webSocket, method, path, headers }, (response) => {
+        const chunks: Buffer[] = [];
+        response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.on('end', () => {
+          try {
+            if (response.statusCode === 401 && account !== null) throw new CommandFailed(BAD_CREDENTIALS);
+            resolve(resultOf<T>(JSON.parse(Buffer.concat(chunks).toString('utf8'))));
+          } catch (error) {
+            const known = error instanceof CommandFailed;
+            reject(
+              known
+                ? error
+                : new CommandFailed(
+                    `Invalid response on ${layout.webSocket}. Check that this program and the gateway are the same version.`,
+                  ),
+            );
+          }
+        });
+      });
+      outgoing.on('error', () => {
+        reject(noGateway(layout));
+      });
+      outgoing.end(body ?? undefined);
+    });
+  return {
+    query: (procedure, input) => {
+      const search = input === undefined ? '' : `?input=${encodeURIComponent(JSON.stringify(input))}`;
+      return call('GET', `/trpc/${procedure}${search}`, null);
+    },
+    change: (procedure, input) => {
+      const body = JSON.stringify(input);
+      return call('POST', `/trpc/${procedure}`, body);
+    },
+  };
+}
+
+interface ApiResponse {
+  readonly result?: { readonly data: unknown };
+  readonly error?: {
+    readonly message: string;
+    readonly data?: {
+      readonly refusal?: string | null;
+      readonly invalid?: readonly { field: string; message: string }[] | null;
+    };
+  };
+}
+
+function resultOf<T>(response: ApiResponse): T {
+  if (response.result) return response.result.data as T;
+  const invalid = response.error?.data?.invalid?.map((i) => `${i.field}: ${i.message}`).join('; ');
+  const message = invalid || response.error?.message || 'empty response from the gateway';
+  throw new CommandFailed(message, response.error?.data?.refusal ?? null);
+}
+
+/** The system account behind a command, for the audit log. Null for the gateway's own user, unless it was reached through `sudo`. */
+function systemUser({ root }: Layout): string | null {
+  if (process.env.SUDO_USER) return process.env.SUDO_USER;
+  const uid = process.getuid?.();
+  try {
+    return statSync(root).uid === uid ? null : userInfo().username;
+  } catch {
+    return `uid ${uid}`; // The account has no name, or the data directory does not exist.
+  }
+}

@@ -1,0 +1,111 @@
+/** Finding commands, help, and compatibility with released versions. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { resolveCommand } from '#node/admin/cli/command-line.ts';
+import { parseArguments } from '#node/admin/cli/parse.ts';
+import { TOPICS } from '#node/admin/cli/topics.ts';
+import { CLI_REFERENCE_FILE, cliReference } from '../../../../support/docs/cli-reference.ts';
+import { cli, good } from '../../../../support/node/admin/cli/cli-run.ts';
+
+const sealgate = cli();
+
+async function parse(...words: string[]) {
+  const { commands, name, argv } = await resolveCommand(words);
+  const command = commands.get(name);
+  assert.ok(command, words.join(' '));
+  return { name, ...parseArguments(name, command, argv) };
+}
+
+describe('released commands', () => {
+  /** Each row is a command and its flags; `=` marks a flag that takes a value. `*` has the global flags. */
+  const rows = readFileSync(new URL('released-commands.tsv', import.meta.url), 'utf8')
+    .split('\n')
+    .filter(Boolean)
+    .map((row) => row.split('\t'));
+
+  it('still parse, with all their flags', async () => {
+    assert.ok(rows.length > 200);
+    for (const [released = '', flags = ''] of rows) {
+      const { commands, name, argv } = await resolveCommand(
+        released === '*' ? ['status'] : released.split(' '),
+      );
+      const command = commands.get(name);
+      assert.ok(command, released);
+      assert.deepEqual(argv, [], released);
+      const args = Object.values(command.args ?? {}).map(() => 'x');
+      const words = flags
+        .split(' ')
+        .filter(Boolean)
+        .flatMap((flag) => (flag.endsWith('=') ? [flag.slice(0, -1), 'x'] : [flag]));
+      assert.doesNotThrow(() => parseArguments(name, command, [...args, ...words]), released);
+    }
+  });
+
+  it('are all in `sealgate help`', async () => {
+    const listing = await good(sealgate('help'));
+    for (const [released] of rows.filter(([name]) => name !== '*'))
+      assert.match(listing, new RegExp(`^sealgate ${released}(?: [^a-z]|$| \\S+\\|)`, 'm'));
+  });
+
+  it('pass a former flag to the renamed option', async () => {
+    const { name, readInput } = await parse('queue', 'release', 'a', '--past-rule', '--reason', 'checked');
+    assert.deepEqual(
+      [name, readInput()],
+      ['quarantine release', { holdIds: ['a'], skipRule: true, reason: 'checked' }],
+    );
+  });
+});
+
+describe('help', () => {
+  it('fits one screen, and lists every topic but no former name', async () => {
+    const text = await good(sealgate('--help'));
+    const lines = text.trimEnd().split('\n');
+    assert.ok(lines.length <= 40 && lines.every((line) => line.length <= 100), text);
+    for (const topic of TOPICS.keys()) assert.ok(text.includes(`  ${topic} `), topic);
+    assert.doesNotMatch(text, / {2}(people|authorities) /);
+  });
+
+  it('has an example for each topic, which parses', async () => {
+    for (const [topic, { example }] of TOPICS) {
+      assert.ok((await good(sealgate(topic, '--help'))).includes(`Example:\n  sealgate ${example}`), topic);
+      await parse(...(example.match(/"[^"]*"|\S+/g) ?? []));
+    }
+  });
+
+  it('matches the reference in the manual', async () => {
+    assert.ok(
+      readFileSync(CLI_REFERENCE_FILE, 'utf8') === (await cliReference()),
+      'run: node deploy/run.mjs test/support/docs/cli-reference.ts',
+    );
+  });
+});
+
+describe('parsing', () => {
+  it('suggests the nearest topic, command or option', async () => {
+    for (const [words, suggestion] of [
+      [['usres'], 'users'],
+      [['quarantine', 'relase'], 'release'],
+      [['users', '--serch', 'x'], '--search'],
+    ] as const) {
+      const { code, err } = await sealgate(...words);
+      assert.equal(code, 2);
+      assert.ok(err.includes(`Did you mean ${suggestion}?`), err);
+    }
+  });
+
+  it('accepts `list` in every topic that shows something', async () => {
+    for (const [topic, name] of [
+      ['users', 'users list'],
+      ['people', 'users list'],
+      ['cluster', 'cluster status'],
+      ['webmail', 'webmail accounts'],
+      ['trace', 'trace'],
+    ] as const)
+      assert.equal((await parse(topic, 'list')).name, name);
+  });
+
+  it('does not take an option as the value of the one before it', async () => {
+    await assert.rejects(parse('cluster', 'leave', '--reason', '--dry-run'), /--reason requires a value/);
+  });
+});
