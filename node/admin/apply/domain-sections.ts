@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { FIRST_ORGANISATION, organisationDecider } from '#domain/users/organisation.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
-import type { MailDomainRow } from '#node/admin/features/users/users/users-types.ts';
+import type { MailDomainRow } from '#node/admin/features/users/users/users-service.ts';
 import { difference } from './difference.ts';
 import {
   checked,

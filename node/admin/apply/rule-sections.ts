@@ -10,7 +10,7 @@ import type { OrganisationRow } from '#node/admin/features/access/organisations/
 import type {
   ConnectionRulesChangeResult,
   ConnectionRulesState,
-} from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+} from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { RuleBookState } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { RuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { difference, type Mapping, overlaid } from './difference.ts';

@@ -12,7 +12,7 @@ import { type PdfPolicy, pdfPolicyDecider, pdfPolicySchema } from '#domain/partn
 import { type WebmailPolicy, webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import type { CertificateProfile } from '#domain/pki/certificates/certificate-profile.ts';
 import type { Seats } from '#domain/users/seats.ts';
-import type { ConnectionRulesState } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import type { ConnectionRulesState } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { ProfileRow } from '#node/admin/features/pki/authorities/issuance-service.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';

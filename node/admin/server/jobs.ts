@@ -4,7 +4,7 @@ import { recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts
 import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
 import { digestJob } from '#node/admin/features/mail/queue/quarantine-digest.ts';
 import { hsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
-import { publishDue } from '#node/admin/features/policy/rules/publish-when-due.ts';
+import { publishDue } from '#node/admin/features/policy/rules/policy-service.ts';
 import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
 import { applianceKeeper, rollbackRecorder } from '#node/admin/features/system/network/network-service.ts';
 import { renewDue } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';

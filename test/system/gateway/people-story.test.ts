@@ -10,7 +10,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { DirectoryLookup } from '#domain/users/directories.ts';
-import type { Replay } from '#node/admin/features/policy/decisions/decisions-types.ts';
+import type { Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { DraftComparison, Replay } from '#node/admin/features/policy/decisions/decisions-types.ts';
+import type { DraftComparison, Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
-import type { WebmailServerRow } from '#node/admin/features/partners/webmail/webmail-types.ts';
+import type { WebmailServerRow } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';

@@ -5,8 +5,10 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
 import { DISPENSABLE, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
-import { connectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import type { ConnectionQuery } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import {
+  type ConnectionQuery,
+  connectionRulesService,
+} from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { runWith } from '../../support/node/admin/cli/run-with.ts';

@@ -9,7 +9,6 @@ import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { AdminRefusal as Refused } from './admin-request.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
 import { sortedRows } from './sorted-rows.ts';
 
@@ -140,7 +139,7 @@ const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   ],
 };
 
-export function refusal(word: string): Refused {
+export function refusal(word: string): AdminRefusal {
   const [code, message] = REFUSALS[word] ?? ['not-allowed', `${word.replaceAll('-', ' ')}.`];
   return new AdminRefusal(code, message);
 }
@@ -153,11 +152,7 @@ export async function perform<C, E extends { readonly type: string }, S, R exten
   command: C,
   by: Actor,
 ): Promise<S> {
-  const done = await execute(deps.ledger, decider, stream, command, metaOf(by)).catch(
-    (error: Error & { code?: string }) => {
-      throw toRefusal(error);
-    },
-  );
+  const done = await execute(deps.ledger, decider, stream, command, metaOf(by)).catch(throwRefusal);
   if (done.kind === 'refused') throw refusal(done.refusal);
   await awaitReadModels(deps);
   return done.state;
@@ -202,6 +197,11 @@ export function toRefusal(error: Error & { code?: string }): Error {
     default:
       return error;
   }
+}
+
+/** For `.catch()`: rethrows the error as a refusal if it is an expected one. */
+export function throwRefusal(error: Error): never {
+  throw toRefusal(error);
 }
 
 export function paginate<T>(

@@ -14,7 +14,7 @@ import {
   type RequestOutcome,
 } from '#domain/admin/api-tokens/api-request.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { Problem, problemOf } from './problem.ts';
 import type { KeyedRequest } from './tokens-types.ts';
@@ -35,9 +35,6 @@ export function idempotent(
 ): (request: KeyedRequest, run: () => Promise<string>) => Promise<{ json: string; isReplay: boolean }> {
   const { ledger, log, nowMs } = deps;
   const memory = answerMemory();
-  const asRefusal = (error: Error): never => {
-    throw toRefusal(error);
-  };
   return async (request, run) => {
     const { actor, procedure } = request;
     const stream = apiRequestStream(derived(request, 'stream').toString('hex').slice(0, 32));
@@ -49,15 +46,15 @@ export function idempotent(
         requestId: randomUUID(),
         atMs: command.at,
       });
-    const before = foldStream(apiRequestDecider, await ledger.readStream(stream).catch(asRefusal));
+    const before = foldStream(apiRequestDecider, await ledger.readStream(stream).catch(throwRefusal));
     if (before.begun !== null && before.begun.digest !== digest)
       throw new Problem('key-reused', 'This Idempotency-Key was used for another procedure or input.');
     const kept = memory.get(stream) ?? before.ended?.answer ?? null;
     if (kept !== null) return { json: opened(request, kept), isReplay: true };
-    await refuseSecondRun(deps, before, actor).catch(asRefusal);
+    await refuseSecondRun(deps, before, actor).catch(throwRefusal);
 
     const attempt = before.attempts + 1;
-    const position = String((await ledger.head().catch(asRefusal)).position);
+    const position = String((await ledger.head().catch(throwRefusal)).position);
     const started = await record({
       type: 'BeginApiRequest',
       attempt,
@@ -65,7 +62,7 @@ export function idempotent(
       digest,
       position,
       at: nowMs(),
-    }).catch(asRefusal);
+    }).catch(throwRefusal);
     if (started.kind === 'refused') throw underWay();
     // The caller gets the outcome even if the log does not: a repetition then finds an attempt without an end.
     const end = (outcome: RequestOutcome, answer: string | null): Promise<unknown> =>

@@ -19,7 +19,7 @@ import {
   awaitReadModels,
   perform,
   type ServiceDeps,
-  toRefusal,
+  throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 
 export interface GuardedAction {
@@ -54,9 +54,7 @@ export async function requestApproval(
   action: GuardedAction,
   by: Actor,
 ): Promise<string | null> {
-  await awaitReadModels(deps).catch((error: Error) => {
-    throw toRefusal(error);
-  });
+  await awaitReadModels(deps).catch(throwRefusal);
   const { approvals } = deps.models;
   const { act, about } = action;
   if (!approvals.isDemandedFor(act)) return null;

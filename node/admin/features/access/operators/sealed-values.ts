@@ -3,21 +3,17 @@
  * gateway can take the second one.
  */
 
-import { toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
 const TICKET_MS = 15 * 60_000; // Time to install an app, or to find the key ring.
 
-const orRefusal = (error: Error): never => {
-  throw toRefusal(error);
-};
-
 export const sealSecret = ({ keys }: SignInDeps, secret: string): Promise<string> =>
-  keys.sealToken({ purpose: 'sign-in-secret', data: Buffer.from(secret) }).catch(orRefusal);
+  keys.sealToken({ purpose: 'sign-in-secret', data: Buffer.from(secret) }).catch(throwRefusal);
 
 export const openSecret = async ({ keys }: SignInDeps, token: string): Promise<string> =>
-  Buffer.from(await keys.openToken({ purpose: 'sign-in-secret', token }).catch(orRefusal)).toString();
+  Buffer.from(await keys.openToken({ purpose: 'sign-in-secret', token }).catch(throwRefusal)).toString();
 
 /** What each kind of ticket holds. */
 interface Tickets {
@@ -41,7 +37,7 @@ export function sealTicket<Kind extends keyof Tickets>(
   holds: Tickets[Kind],
 ): Promise<string> {
   const data = Buffer.from(JSON.stringify({ kind, holds, atMs: nowMs() }));
-  return keys.sealToken({ purpose: 'sign-in-ticket', data }).catch(orRefusal);
+  return keys.sealToken({ purpose: 'sign-in-ticket', data }).catch(throwRefusal);
 }
 
 /** Null: not ours, of another kind, or too old. */
@@ -52,7 +48,7 @@ export async function openTicket<Kind extends keyof Tickets>(
 ): Promise<Tickets[Kind] | null> {
   const data = await keys
     .openToken({ purpose: 'sign-in-ticket', token })
-    .catch((error: Error) => (errorCode(error) === 'malformed' ? null : orRefusal(error)));
+    .catch((error: Error) => (errorCode(error) === 'malformed' ? null : throwRefusal(error)));
   if (data === null) return null;
   const ticket = JSON.parse(Buffer.from(data).toString()) as {
     kind: string;

@@ -9,16 +9,14 @@ import {
   clusterTraces,
   type QueryGateways,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type Scope, scopeOf } from './scope.ts';
+import { notFound, type Scope, scopeOf } from './scope.ts';
 import { scopedCertificates } from './scoped-certificates.ts';
-import { scopedDelegates } from './scoped-delegates.ts';
-import { scopedDirectoryNames } from './scoped-directory.ts';
 import { scopedQueue, scopedTraceView } from './scoped-mail.ts';
-import { scopedPolicy } from './scoped-policy.ts';
-import { scopedPdf, scopedUsers } from './scoped-users.ts';
+import { scopedDelegates, scopedDirectoryNames, scopedPdf, scopedUsers } from './scoped-users.ts';
 
 export interface ServiceView {
   readonly services: AdminServices;
@@ -93,4 +91,23 @@ function isAbout({ stream }: Pick<StoredEvent, 'stream'>, scope: Scope, models: 
     default:
       return false;
   }
+}
+
+/** The rule book of one organisation, for its own operators: whatever they ask for, it is theirs. */
+function scopedPolicy(policy: PolicyService, { organisation }: Scope): PolicyService {
+  const theirs = <R extends { readonly organisation?: string | undefined }>(request: R) => {
+    if (request.organisation !== undefined && request.organisation !== organisation)
+      throw notFound('There is no organisation of this name.');
+    return { ...request, organisation };
+  };
+  return {
+    state: async (request = {}) => policy.state(theirs(request)),
+    saveDraft: async (request, by) => policy.saveDraft(theirs(request), by),
+    discardDraft: async (request, by) => policy.discardDraft(theirs(request), by),
+    publish: async (request, by) => policy.publish(theirs(request), by),
+    schedule: async (request, by) => policy.schedule(theirs(request), by),
+    before: async (request) => policy.before(theirs(request)),
+    undo: async (request, by) => policy.undo(theirs(request), by),
+    explain: async (request) => policy.explain({ ...theirs(request), isScoped: true }),
+  };
 }

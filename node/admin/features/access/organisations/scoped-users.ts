@@ -2,15 +2,37 @@
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isAnySender } from '#domain/partners/pdf/pdf-pair.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
+import type { DirectoryNames } from '#domain/policy/directory-names.ts';
 import type { PairAddresses, PdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
+import type { DelegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { parseUserList } from '#node/admin/features/users/users/user-list.ts';
 import type { UsersService } from '#node/admin/features/users/users/users-service.ts';
 import { AdminRefusal, type PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { paginate } from '#node/admin/server/api/service-deps.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import { notFound, type Scope } from './scope.ts';
 
-const NOT_OURS = 'This is not one of our mail domains.';
 const NO_PERSON = 'There is no person with this address.';
+
+/** Deputies as the operators of one organisation see and appoint them. */
+export function scopedDelegates(deputies: DelegatesService, scope: Scope): DelegatesService {
+  const ours = (...addresses: string[]): void => {
+    if (!addresses.every(scope.hasTyped)) throw notFound(NO_PERSON);
+  };
+  return {
+    list: async () => (await deputies.list()).filter(({ address }) => scope.has(address)),
+    async appoint(request, by) {
+      ours(request.address, request.deputy);
+      await deputies.appoint(request, by);
+    },
+    async dismiss(request, by) {
+      ours(request.address);
+      await deputies.dismiss(request, by);
+    },
+  };
+}
+
+const NOT_OURS = 'This is not one of our mail domains.';
 const NO_PAIR = 'There is no password for this pair.';
 
 /** All rows, to be filtered before they are counted. */
@@ -121,5 +143,30 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
       domain(request.domain);
       await pdf.removeTemplate(request, by);
     },
+  };
+}
+
+/** What rules of one organisation can ask about its people: groups and attributes that these have. */
+export function scopedDirectoryNames(
+  { directory }: Pick<ReadModels, 'directory'>,
+  scope: Scope,
+): DirectoryNames {
+  const groups = new Set<string>();
+  const attributes = new Map<string, Set<string>>();
+  for (const { entries } of directory.lists()) {
+    for (const { name, also } of entries.values()) {
+      if (![name, ...also].some(scope.has)) continue;
+      const about = directory.about([name]);
+      for (const group of about.groups) groups.add(group);
+      for (const [attribute, values] of Object.entries(about.attributes)) {
+        const known = attributes.get(attribute) ?? new Set();
+        for (const value of values) known.add(value);
+        attributes.set(attribute, known);
+      }
+    }
+  }
+  return {
+    groups: [...groups],
+    attributes: Object.fromEntries([...attributes].map(([name, values]) => [name, [...values]])),
   };
 }

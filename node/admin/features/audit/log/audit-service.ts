@@ -6,12 +6,12 @@
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
+import { findCertificate } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { eventId } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { AuditRow, Entity, HistoryRow } from './audit-types.ts';
 import { historyOf } from './entity-history.ts';
-import { streamDisplayName } from './stream-name.ts';
 
 const CHUNK_EVENTS = 500n;
 const SCAN_EVENTS_MAX = 10_000n; // About 100 ms of reading.
@@ -127,4 +127,28 @@ export function auditService(
       return { rows, next: before > 1n ? String(before) : null };
     },
   };
+}
+
+/** Empty where the stream says it itself, or nobody knows. */
+export function streamDisplayName(models: ReadModels, stream: string): string {
+  const id = stream.slice(stream.indexOf('/') + 1);
+  switch (stream.slice(0, stream.indexOf('/'))) {
+    case 'certificate':
+    case 'anchor': {
+      const facts = findCertificate(models, id)?.facts;
+      return facts?.addresses.join(', ') || (facts?.subject ?? '');
+    }
+    case 'openpgp': {
+      const facts = models.partnerKeys.get(id)?.facts;
+      return facts?.addresses.join(', ') || (facts?.userIds[0] ?? '');
+    }
+    case 'key':
+    case 'key-export': {
+      const owner = models.ownKeys.get(id)?.facts.owner;
+      if (owner?.kind === 'authority') return `authority ${owner.id}`;
+      return owner?.address ?? '';
+    }
+    default:
+      return '';
+  }
 }

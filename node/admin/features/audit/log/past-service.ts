@@ -1,15 +1,60 @@
 /** Time travel: the ports of the management, built a second time over the log as it was (docs/development/adr/0017-time-travel.md). */
 
+import { stringify } from 'yaml';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
 import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';
-import { changesBetween } from '#node/admin/audit/past-state.ts';
+import { type Changes, changesBetween } from '#node/admin/audit/past-state.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
+import type { StateSection } from '#projections/gateway-state.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { differenceView } from './difference-view.ts';
+import type { StateRow } from '#projections/state-row.ts';
 import { FoldCache, type Folded, type Folding } from './fold-cache.ts';
 import type { Difference, PastMoment, PastService, PastView } from './past-types.ts';
+
+const ROWS_MAX = 1000; // Of one section. More is a mass import, which nobody reads on a page; the command line has all.
+const EVENTS_MAX = 10; // Of one row: the newest.
+
+/** The difference of two moments as the page shows it: each row as text before and after, with who changed it and why. */
+function differenceView({ from, to, differences, streams }: Changes): Difference {
+  const sections = [...Map.groupBy(differences, ({ section }) => section)];
+  const rowsOf = (state: Changes['from'], section: StateSection) =>
+    new Map(state[section].map((row) => [row.id, row]));
+  return {
+    from: { position: from.position, atMs: from.atMs },
+    to: { position: to.position, atMs: to.atMs },
+    events: streams.reduce((sum, { events }) => sum + events.length, 0),
+    total: differences.length,
+    rows: sections.flatMap(([section, all]) => {
+      const [earlier, later] = [rowsOf(from, section), rowsOf(to, section)];
+      return all.slice(0, ROWS_MAX).map(({ id, kind, events }) => ({
+        section,
+        id,
+        name: nameOf(later.get(id) ?? earlier.get(id)),
+        kind,
+        before: textOf(earlier.get(id)),
+        after: textOf(later.get(id)),
+        events: events.slice(-EVENTS_MAX),
+        earlierEvents: Math.max(0, events.length - EVENTS_MAX),
+      }));
+    }),
+  };
+}
+
+/** Whose it is, where the id is a fingerprint or a random one. */
+const nameOf = (row: StateRow | undefined): string =>
+  String(row?.addresses ?? '') || String(row?.owner ?? row?.subject ?? row?.act ?? '');
+
+function textOf(row: StateRow | undefined): string {
+  if (!row) return '';
+  const fields = Object.entries(row).map(([name, value]) =>
+    name.endsWith('AtMs') || /^(since|from|until|notBefore|notAfter)Ms$/.test(name)
+      ? [name.slice(0, -2), typeof value === 'number' ? new Date(value).toISOString() : value]
+      : [name, value],
+  );
+  return stringify(Object.fromEntries(fields), { aliasDuplicateObjects: false });
+}
 
 const MOMENTS_MAX = 3; // Each takes as much memory as the read models of the present.
 const DIFFERENCES_MAX = 3; // Only the answer is kept: some megabytes at most.

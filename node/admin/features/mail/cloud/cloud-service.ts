@@ -1,5 +1,5 @@
 /** Mail servers in clouds for the management: from the read model; changes by their decider, secrets by way of `keys`. */
-import { createHash, randomInt } from 'node:crypto';
+import { createHash, createPrivateKey, randomInt, X509Certificate } from 'node:crypto';
 import {
   type CloudServerCommand,
   type CloudTest,
@@ -13,10 +13,46 @@ import {
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
 import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import type { BounceAnswer, BounceTestRequest, CloudTests } from './cloud-tests.ts';
-import { readIdentity } from './read-identity.ts';
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+
+export interface TlsIdentityFile {
+  /** PEM, the gateway's own first. */
+  readonly certificate: string;
+  readonly key: string;
+  readonly names: readonly string[];
+  readonly notAfterMs: number;
+}
+
+/** What a file with a certificate and its private key holds, for TLS connections in which the gateway shows who it is. */
+function readIdentity(pem: string): TlsIdentityFile {
+  const found = pem.match(CERTIFICATE) ?? [];
+  try {
+    const key = createPrivateKey(pem.replace(CERTIFICATE, ''));
+    const certificates = found.map((item) => new X509Certificate(item));
+    const own = certificates.find((item) => item.checkPrivateKey(key));
+    if (!own) throw new Error('they do not belong together');
+    const chain = [own, ...certificates.filter((item) => item !== own)];
+    return {
+      certificate: chain.map(String).join(''),
+      key: key.export({ format: 'pem', type: 'pkcs8' }).toString(),
+      names: namesOf(own),
+      notAfterMs: own.validToDate.getTime(),
+    };
+  } catch {
+    throw new AdminRefusal(
+      'malformed',
+      'The file must hold a certificate and its private key (PEM), the key without a password.',
+    );
+  }
+}
+
+/** DNS names; a certificate of today has them nowhere else (RFC 9525 §2). */
+const namesOf = ({ subjectAltName = '' }: X509Certificate): string[] =>
+  [...subjectAltName.matchAll(/(?:^|, )DNS:([^,"]+)/g)].map(([, name]) => (name as string).toLowerCase());
 
 export interface CloudServerRow {
   readonly name: string;
@@ -49,15 +85,9 @@ export function cloudService(deps: ServiceDeps, tests: CloudTests) {
     return found;
   };
   const sealed = (secret: string): Promise<string> =>
-    keys
-      .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
-      .catch((error: Error) => {
-        throw toRefusal(error);
-      });
+    keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
   const opened = async (token: string): Promise<string> => {
-    const data = await keys.openToken({ purpose: 'server-password', token }).catch((error: Error) => {
-      throw toRefusal(error);
-    });
+    const data = await keys.openToken({ purpose: 'server-password', token }).catch(throwRefusal);
     return Buffer.from(data).toString('utf8');
   };
 

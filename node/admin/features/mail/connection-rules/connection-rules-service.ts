@@ -1,28 +1,202 @@
 /** The door for the management: rules and limits from the read models, changes by their decider, the past from the journal. */
+
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { stringify } from 'yaml';
+import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import { compileRules, explainVisit } from '#domain/mail/connection-rules/compiled-rules.ts';
+import {
+  compileRules,
+  type ExplainedVisit,
+  explainVisit,
+  type FindRule,
+  replyLine,
+} from '#domain/mail/connection-rules/compiled-rules.ts';
 import { DOOR_STREAM, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
 import { type ConnectionRule, readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import { type ReceiveLimits, receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
-import { DOOR_REFUSALS } from '#domain/mail/connection-rules/rejections.ts';
+import { DOOR_REFUSALS, type Refusal } from '#domain/mail/connection-rules/rejections.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import type {
-  ConnectionQuery,
-  ConnectionRuleProblem,
-  ConnectionRulesChange,
-  ConnectionRulesChangeResult,
-  ConnectionRulesState,
-  ConnectionVerdict,
-  LimitName,
-  LimitRow,
-} from './connection-rules-types.ts';
-import { affectedMessages, recentRejections } from './receive-journal.ts';
+import { newLines } from '#node/storage/trace/journal-tail.ts';
+
+export type LimitName = keyof ReceiveLimits;
+
+export interface LimitRow {
+  readonly name: LimitName;
+  /** That counts. */
+  readonly value: number | string | ReceiveLimits['dns'] | null;
+  readonly from: 'log' | 'settings';
+  /** Of `sealgate.yaml`, or the default where nothing stands there. */
+  readonly inSettings: number | string | null;
+}
+
+export interface ConnectionRulesState {
+  readonly rules: readonly ConnectionRule[];
+  /** The same as YAML. */
+  readonly source: string;
+  /** Of the rules; given back with a change. */
+  readonly version: number;
+  readonly limits: readonly LimitRow[];
+  readonly listeners: readonly { readonly name: string; readonly zone: 'inside' | 'outside' }[];
+}
+
+export interface ConnectionRuleProblem {
+  /** 1-based; null: of the whole. */
+  readonly line: number | null;
+  readonly path: string;
+  readonly message: string;
+}
+
+/** Mails of the last days that came in, and would not have with other rules. */
+export interface MissedMails {
+  readonly peer: string;
+  readonly listener: string;
+  readonly rule: string;
+  /** What the client would have been told. */
+  readonly refusal: string;
+  readonly mails: number;
+  readonly lastAtMs: number;
+}
+
+export interface ConnectionRulesChange {
+  /** YAML. */
+  readonly source: string;
+  /** Absent: whatever is there is replaced. */
+  readonly version?: number | undefined;
+  /** Nothing is changed. */
+  readonly dryRun?: boolean | undefined;
+  /** Also when mail of the last days would have been refused. */
+  readonly anyway?: boolean | undefined;
+}
+
+export interface ConnectionRulesChangeResult {
+  readonly done: boolean;
+  readonly problems: readonly ConnectionRuleProblem[];
+  readonly missed: readonly MissedMails[];
+}
+
+export interface ConnectionQuery {
+  readonly peer: string;
+  /** Absent: each. */
+  readonly listener?: string | undefined;
+  readonly localAddress?: string | undefined;
+  readonly localPort?: number | undefined;
+  /** Empty: a report. */
+  readonly sender?: string | undefined;
+  readonly recipient?: string | undefined;
+  readonly isSecure?: boolean | undefined;
+  /** Rules that are not in force. */
+  readonly source?: string | undefined;
+}
+
+export interface ConnectionVerdict extends ExplainedVisit {
+  readonly listener: string;
+  readonly zone: 'inside' | 'outside';
+  /** Null: none fits. */
+  readonly rule: ConnectionRule | null;
+}
+
+export interface RefusedRow {
+  readonly atMs: number;
+  readonly peer: string;
+  readonly listener: string;
+  /** Empty: not said yet, or a report. */
+  readonly sender: string;
+  readonly recipient: string;
+  readonly reply: string;
+  /** Null: no rule had a part in it. */
+  readonly rule: string | null;
+}
+
+/** What `receive` wrote down of the last days: mails that came in, and whatever was refused. */
+const record = z.object({
+  atMs: z.number(),
+  listener: z.string(),
+  peer: z.string(),
+  sender: z.string().nullable(),
+  recipients: z.array(z.string()),
+  reply: z.string(),
+  tls: z.string().nullish(),
+  rule: z.string().nullish(),
+});
+
+const TAIL_BYTES = 1024 * 1024;
+const REFUSED_MAX = 200;
+
+function read(line: string): z.infer<typeof record> | null {
+  try {
+    return record.safeParse(JSON.parse(line)).data ?? null;
+  } catch {
+    return null; // Torn by a crash.
+  }
+}
+
+/** Newest first; of the last megabyte. */
+export function recentRejections(folder: string): RefusedRow[] {
+  const lines = tailOf(join(folder, 'receive.jsonl')).split('\n');
+  const refused = lines.filter((line) => line.includes('"event":"refused"')).slice(-REFUSED_MAX);
+  return refused.reverse().flatMap((line) => {
+    const found = read(line);
+    if (!found) return [];
+    const { atMs, peer, listener, sender, recipients, reply, rule = null } = found;
+    return [{ atMs, peer, listener, sender: sender ?? '', recipient: recipients[0] ?? '', reply, rule }];
+  });
+}
+
+function tailOf(path: string): string {
+  let fd: number;
+  try {
+    fd = openSync(path, 'r');
+  } catch {
+    return ''; // Nothing was received yet.
+  }
+  try {
+    const { size } = fstatSync(fd);
+    const bytes = Buffer.alloc(Math.min(size, TAIL_BYTES));
+    return bytes.toString('utf8', 0, readSync(fd, bytes, 0, bytes.length, size - bytes.length));
+  } finally {
+    closeSync(fd);
+  }
+}
+
+/** Which mails since `sinceMs` the rules would have refused. `portOf`: of a listener. */
+async function affectedMessages(
+  folder: string,
+  ruleFor: FindRule,
+  local: (listener: string) => { readonly localAddress: string; readonly localPort: number } | null,
+  sinceMs: number,
+): Promise<MissedMails[]> {
+  const missed = new Map<string, MissedMails>();
+  for (const { lines } of newLines(folder, 'receive', null)) {
+    await nextTurn(); // A quarter of a gigabyte at most: others get their turn meanwhile.
+    for (const line of lines) {
+      const mail = line.includes('"event":"received"') ? read(line) : null;
+      const at = mail && mail.atMs >= sinceMs ? local(mail.listener) : null;
+      const found = mail && at && ruleFor({ peer: mail.peer, listener: mail.listener, ...at });
+      if (!found) continue;
+      const refused: Refusal | null =
+        found.connection ??
+        (found.rule.tls === 'required' && !mail.tls ? DOOR_REFUSALS.tlsFirst : null) ??
+        found.ofSender(mail.sender) ??
+        mail.recipients.map((address) => found.ofRecipient(address)).find((item) => item !== null) ??
+        null;
+      if (refused === null) continue;
+      const { peer, listener, atMs: lastAtMs } = mail;
+      const rule = found.rule.name;
+      const refusal = replyLine(refused);
+      const key = JSON.stringify([peer, listener, rule, refusal]);
+      const mails = (missed.get(key)?.mails ?? 0) + 1;
+      missed.set(key, { peer, listener, rule, refusal, mails, lastAtMs });
+    }
+  }
+  return [...missed.values()].sort((a, b) => b.mails - a.mails);
+}
 
 const LOOKBACK_MS = 7 * 86_400_000; // A server that sends once a week is seen.
 const PROBLEMS_MAX = 50;
@@ -133,10 +307,10 @@ export function connectionRulesService(deps: ServiceDeps) {
         throw new AdminRefusal('malformed', `Line ${first?.line ?? '?'}: ${first?.message ?? ''}`);
       }
       const ruleFor = compileRules(read.rules, peersIn);
-      const request = listeners.filter(({ name }) => listener === undefined || name === listener);
-      if (request.length === 0) throw new AdminRefusal('unknown', 'There is no listener of this name.');
+      const selected = listeners.filter(({ name }) => listener === undefined || name === listener);
+      if (selected.length === 0) throw new AdminRefusal('unknown', 'There is no listener of this name.');
       const { dns = {} } = models.connectionPolicy.limits;
-      return request.map(({ name, zone, address, port, peers }) => {
+      return selected.map(({ name, zone, address, port, peers }) => {
         const at = { localAddress: localAddress ?? address, localPort: localPort ?? port };
         const isTaken = peers.length === 0 || peersIn(peers)(peer);
         const found = isTaken ? ruleFor({ peer, listener: name, ...at }) : null;

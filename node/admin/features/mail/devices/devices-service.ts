@@ -11,7 +11,7 @@ import {
 } from '#domain/mail/devices/device.ts';
 import { readablePassword } from '#node/admin/features/access/operators/password.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { metaOf, perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { metaOf, perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { deviceMarksPath } from '#node/mail/receive/devices/device-access.ts';
 import { type DeviceMarks, marksIn } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
@@ -105,11 +105,7 @@ export function devicesService(deps: ServiceDeps) {
       const host = `${known(name)
         .name.replace(/[^a-z0-9]+/g, '-')
         .replace(/-$/, '')}.devices.${settings.hostname}`;
-      const issued = await issueDeviceCertificate({ ledger, keys }, host, metaOf(by)).catch(
-        (error: Error) => {
-          throw toRefusal(error);
-        },
-      );
+      const issued = await issueDeviceCertificate({ ledger, keys }, host, metaOf(by)).catch(throwRefusal);
       if (!issued) throw new AdminRefusal('unavailable', 'The gateway has no authority of its own yet.');
       const { sha256, ...identity } = issued;
       const trust = { ...by, requestId: `${by.requestId} trust` };

@@ -1,17 +1,30 @@
 /** DKIM keys for the management: made in `keys`, recorded by their decider, looked for in DNS through `fetch`. */
 
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { MAIL_CHECKS_STREAM, mailChecksDecider, type MailChecks } from '#domain/mail/dkim/mail-checks.ts';
-import { appendWithRetry, draftOf } from '#node/storage/ledger/execute.ts';
-import { awaitReadModels, metaOf, perform, refusal, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { dkimDecider, dkimStream, type DkimKey, type DkimKeys } from '#domain/mail/dkim/dkim-keys.ts';
-import { dkimName, dkimRecord, judgeRecord, type PublishedKey, zoneText } from '#domain/mail/dkim/dkim-record.ts';
-import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
-import { generateKey } from '#node/pki/ca/generate-key.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type FetchPort } from '#node/platform/fetch/port.ts';
-import { type KeyAlgorithm } from '#node/pki/keys/port.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
+import { type DkimKey, type DkimKeys, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
+import {
+  dkimName,
+  dkimRecord,
+  judgeRecord,
+  type PublishedKey,
+  zoneText,
+} from '#domain/mail/dkim/dkim-record.ts';
+import { MAIL_CHECKS_STREAM, type MailChecks, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
+import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  awaitReadModels,
+  metaOf,
+  perform,
+  refusal,
+  type ServiceDeps,
+  throwRefusal,
+} from '#node/admin/server/api/service-deps.ts';
+import { generateKey } from '#node/pki/ca/generate-key.ts';
+import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { appendWithRetry, draftOf } from '#node/storage/ledger/execute.ts';
 
 /** A TXT record to publish. */
 export interface DkimRecord {
@@ -103,9 +116,7 @@ export function dkimService(deps: Deps) {
       const domain = domainOf(request.domain);
       if (people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
       const name = `sealgate${dkim.of(domain).length + 1}`;
-      await makeKeys(deps, domain, name, by).catch((error: Error) => {
-        throw toRefusal(error);
-      });
+      await makeKeys(deps, domain, name, by).catch(throwRefusal);
       await awaitReadModels(deps);
       return rowOf(domain, keysOf(domain, name));
     },

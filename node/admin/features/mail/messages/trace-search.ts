@@ -91,8 +91,8 @@ export const isInTime = ({ sinceMs, untilMs }: TraceSearch, moment: string): boo
 export function foundByTerms(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
   const { state, from, to, rule, left, server, search } = request;
   const begins = (fields: readonly TermField[], text: string): boolean => {
-    const started = fields.flatMap((field) => [text, `@${text}`].map((item) => termOf(field, item)));
-    return [...terms].some((term) => started.some((item) => term.startsWith(item)));
+    const prefixes = fields.flatMap((field) => [text, `@${text}`].map((item) => termOf(field, item)));
+    return [...terms].some((term) => prefixes.some((item) => term.startsWith(item)));
   };
   const given: [TermField, string | undefined][] = [
     ['from', from],
@@ -204,16 +204,16 @@ function exactly({ store, direction }: Reading, terms: readonly string[]): Filte
 async function beginning(reading: Reading, fields: readonly TermField[], text: string): Promise<Filter> {
   const { store, direction } = reading;
   const texts = text.includes('@') ? [text] : [text, `@${text}`];
-  const started = fields.flatMap((field) => texts.map((item) => termOf(field, item)));
+  const prefixes = fields.flatMap((field) => texts.map((item) => termOf(field, item)));
   const whole: string[] = [];
-  for (const term of started) if (await isKnown(store, term)) whole.push(term);
+  for (const term of prefixes) if (await isKnown(store, term)) whole.push(term);
   if (whole.length > 0) return exactly(reading, whole);
   const matches = (found: ReadonlySet<string>): boolean =>
-    [...found].some((item) => started.some((term) => item.startsWith(term)));
-  const terms = await termsBehind(store, started);
+    [...found].some((item) => prefixes.some((term) => item.startsWith(term)));
+  const terms = await termsBehind(store, prefixes);
   if (terms !== null) return { ...exactly(reading, terms), fits: matches };
   const moments: string[] = [];
-  for (const term of started) {
+  for (const term of prefixes) {
     const range = { gte: `term!${term}`, lt: `term!${term}\uffff`, limit: BEGUN_MAX - moments.length + 1 };
     for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
     if (moments.length > BEGUN_MAX) return { postings: null, fits: matches };
@@ -222,9 +222,9 @@ async function beginning(reading: Reading, fields: readonly TermField[], text: s
 }
 
 /** The different terms that begin so, jumping from one to the next; null: they are too many to be read side by side. */
-async function termsBehind(store: Store, started: readonly string[]): Promise<string[] | null> {
+async function termsBehind(store: Store, prefixes: readonly string[]): Promise<string[] | null> {
   const terms: string[] = [];
-  for (const beginning of started) {
+  for (const beginning of prefixes) {
     const keys = store.keys({ gte: `term!${beginning}`, lt: `term!${beginning}\uffff` });
     try {
       for (let key = await keys.next(); key !== undefined; key = await keys.next()) {

@@ -6,8 +6,10 @@
  * done all the same, and asked for again it is done once.
  */
 
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
@@ -165,8 +167,8 @@ export function clusterQueue(
     async actOnMany({ ids, ...request }, by) {
       const actOn = (id: string): Promise<ActEnd> => {
         // Two parts of one mail are recorded in the same stream: each is a request of its own.
-        const item: Actor = { ...by, requestId: `${by.requestId}|${id}` };
-        return act({ ...request, id }, item).then(
+        const step: Actor = { ...by, requestId: `${by.requestId}|${id}` };
+        return act({ ...request, id }, step).then(
           (outcome) => ({ id, problem: null, ...(outcome && { outcome }) }),
           // Also a fault: whoever asked has to learn what was done to the others.
           (error: Error) => ({ id, problem: error.message }),
@@ -188,4 +190,21 @@ function readAnswer(text: string | null): QueueResponse | null {
   } catch {
     return null;
   }
+}
+
+/** Held mails go on only with a second person's consent, where the company demands it. One approval covers the mails of one request. */
+export function guardedRelease(queue: QueueService, deps: ServiceDeps): QueueService {
+  function guarded<T>(act: string, given: readonly string[], by: Actor, run: () => Promise<T>): Promise<T> {
+    const releases = act === 'release' || act === 'pastRule';
+    // Not asked of the log: mail is released also while the ledger is away.
+    if (!releases || !deps.models.approvals.isDemandedFor('release-held-mail')) return run();
+    const mails = [...new Set(given)].sort().join(', ');
+    const about = { [act === 'pastRule' ? 'pastRule' : 'mails']: mails };
+    return withApproval(deps, { act: 'release-held-mail', about }, by, run);
+  }
+  return {
+    ...queue,
+    act: (request, by) => guarded(request.act, [request.id], by, () => queue.act(request, by)),
+    actOnMany: (request, by) => guarded(request.act, request.ids, by, () => queue.actOnMany(request, by)),
+  };
 }

@@ -8,7 +8,7 @@ import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { fitting, resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { HeldLooks } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { explainRoute, type RouteExplained } from '#node/mail/routing/explain-route.ts';
@@ -175,9 +175,7 @@ export function localQueue(
 
   /** What destroys a message is refused while it could not be recorded. */
   async function needWritableLog(): Promise<void> {
-    const { writable, reason } = await deps.ledger.status().catch((error: Error) => {
-      throw toRefusal(error);
-    });
+    const { writable, reason } = await deps.ledger.status().catch(throwRefusal);
     if (!writable) throw new AdminRefusal('not-writable', `No changes can be made now: ${reason}`);
   }
 

@@ -7,7 +7,7 @@ import {
 } from '#domain/admin/operators/alert-channels.ts';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import type { AlarmRecord } from './alarm-book.ts';
@@ -60,9 +60,7 @@ export function alertsService(deps: AlarmsDeps) {
     /** Adds it, or changes the one of this name. */
     async setChannel(request: ChannelRequest, by: Actor) {
       const { name, kind, least } = request;
-      const destination = await destinationOf(deps, request).catch((error: Error) => {
-        throw toRefusal(error);
-      });
+      const destination = await destinationOf(deps, request).catch(throwRefusal);
       const channel = { name, kind, least, target: destination.target, sealed: destination.sealed };
       await perform(
         deps,

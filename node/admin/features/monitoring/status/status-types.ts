@@ -1,7 +1,7 @@
 /** What the management asks about the gateway itself and its processes. */
 
 import type { Seats } from '#domain/users/seats.ts';
-import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-types.ts';
+import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { DirectoryConcern } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';

@@ -1,14 +1,38 @@
 /** PDF mail of the management: from the read models; changes by their deciders; a password only by way of `keys`. */
-import { AdminRefusal, type Actor, type Page, type PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { DEFAULT_TEMPLATE, templateDecider, templateStream, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
-import { PDF_POLICY_STREAM, pdfPolicyDecider, type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+
 import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { currentPassword, isAnySender, pdfPairDecider, pdfPairStream, type PdfPair, type PdfPasswordOrigin } from '#domain/partners/pdf/pdf-pair.ts';
-import { matches, paginate, perform, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
-import { type PreviewRequest, type TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
+import {
+  currentPassword,
+  isAnySender,
+  type PdfPair,
+  type PdfPasswordOrigin,
+  pdfPairDecider,
+  pdfPairStream,
+} from '#domain/partners/pdf/pdf-pair.ts';
+import { PDF_POLICY_STREAM, type PdfPolicy, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import {
+  DEFAULT_TEMPLATE,
+  type TemplateRecord,
+  templateDecider,
+  templateStream,
+} from '#domain/partners/pdf/template-record.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import {
+  type Actor,
+  AdminRefusal,
+  type Page,
+  type PageRequest,
+} from '#node/admin/server/api/admin-request.ts';
+import {
+  matches,
+  paginate,
+  perform,
+  type ServiceDeps,
+  throwRefusal,
+} from '#node/admin/server/api/service-deps.ts';
+import type { PreviewRequest, TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 
 /** `none`: voided, the next PDF makes a new one. `invited`: a mail waits for the partner's choice. */
 export type PdfPasswordState = 'in-force' | 'expired' | 'none' | 'invited';
@@ -96,9 +120,7 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
       const command = { type: 'ShowPdfPassword', password: number, at: by.atMs } as const;
       const { version: showing } = await perform(deps, pdfPairDecider, stream, command, by);
       const ask = deps.keys.showPdfPassword({ stream, showing });
-      const password = await ask.catch((error: Error) => {
-        throw toRefusal(error);
-      });
+      const password = await ask.catch(throwRefusal);
       return { password };
     },
     /** The next PDF makes a new one. */
@@ -122,9 +144,7 @@ export function pdfService(deps: ServiceDeps & { readonly nowMs: () => number })
     /** With the public key that orders to the messenger are signed with: Ed25519, raw, base64url. */
     async policy(): Promise<{ readonly policy: PdfPolicy; readonly messengerKey: string }> {
       if (deps.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the log.
-      const { publicKey } = await deps.keys.signOrder({ data: new Uint8Array(0) }).catch((error: Error) => {
-        throw toRefusal(error);
-      });
+      const { publicKey } = await deps.keys.signOrder({ data: new Uint8Array(0) }).catch(throwRefusal);
       return { policy: pdf.policy, messengerKey: Buffer.from(publicKey).toString('base64url') };
     },
     async setPolicy({ policy }: { policy: PdfPolicy }, by: Actor) {

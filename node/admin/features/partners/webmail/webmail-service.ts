@@ -1,32 +1,205 @@
 /** Webmail for the management: from the read model; changes by the deciders. */
 
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { WEBMAIL_POLICY_STREAM, type WebmailPolicy, webmailPolicyDecider } from '#domain/partners/webmail/webmail-policy.ts';
-import { accountMethods, type WebmailDeps } from './accounts.ts';
-import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import {
+  WEBMAIL_POLICY_STREAM,
+  type WebmailPolicy,
+  webmailPolicyDecider,
+} from '#domain/partners/webmail/webmail-policy.ts';
+import {
+  type WebmailServerCommand,
+  webmailServerDecider,
+  webmailServerStream,
+} from '#domain/partners/webmail/webmail-server.ts';
+import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import {
+  type Actor,
+  AdminRefusal,
+  type Page,
+  type PageRequest,
+} from '#node/admin/server/api/admin-request.ts';
+import {
+  awaitReadModels,
+  matches,
+  metaOf,
+  paginate,
+  perform,
+  refusal,
+  type ServiceDeps,
+  throwRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { perform, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
-import { recallMethods } from './recall.ts';
-import { type WebmailServerCommand, webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
-import { type WebmailServerRow } from './webmail-types.ts';
+import {
+  accountHistory,
+  closeAccount,
+  listAccounts,
+  removeTwoFactor,
+  reopenAccount,
+  resetAccount,
+  type WebmailAccountEventRow,
+  type WebmailAccountRow,
+  type WebmailAccountState,
+} from '#node/partners/webmail-accounts/manage-accounts.ts';
+import { type RecallResult, recallMessage } from '#node/partners/webmail-accounts/recall-message.ts';
+import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
+
+export interface WebmailServerRow {
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+  readonly sinceMs: number;
+  /** As this gateway finds it; null: it was just added. */
+  readonly health: Omit<WebmailServerState, 'name'> | null;
+}
+
+export interface WebmailStatistics extends MessageStatistics {
+  readonly byState: Readonly<Record<WebmailAccountState, number>>;
+  /** What lies in the mailboxes; null: no server has told yet. */
+  readonly items: number | null;
+  readonly itemsBytes: number | null;
+  /** What partners have written, and could not be taken into the mail line. */
+  readonly refusedPosts: number;
+}
+
+const DAYS = 30;
+const ROWS = 100;
+const PAGES_MAX = 10; // A thousand mails say enough, and are read in a second.
+
+export interface MessageStatistics {
+  /** One for each recipient. */
+  readonly letters: number;
+  readonly readWithinDay: number;
+  readonly answered: number;
+}
+
+/** How soon letters in webmail are read, and how many are answered: of the newest ones, by their traces. */
+export async function messageStatistics(
+  traces: Pick<ClusterTraces, 'search'>,
+  nowMs: number,
+): Promise<MessageStatistics> {
+  const figures = { letters: 0, readWithinDay: 0, answered: 0 };
+  const request = {
+    search: '',
+    state: null,
+    left: 'webmail',
+    sinceMs: nowMs - DAYS * DAY_MS,
+    limit: ROWS,
+  } as const;
+  let before: string | null = null;
+  for (let page = 0; page < PAGES_MAX; page++) {
+    const { rows, next } = await traces.search({ ...request, before });
+    for (const { atMs, mailboxes = [] } of rows) {
+      for (const marks of mailboxes) {
+        // Who answers has read it, whether or not a server could say so.
+        const read = marks.find(({ act }) => act === 'read' || act === 'answered');
+        figures.letters += 1;
+        if (read && read.atMs - atMs <= DAY_MS) figures.readWithinDay += 1;
+        if (marks.some(({ act }) => act === 'answered')) figures.answered += 1;
+      }
+    }
+    if (next === null) break;
+    before = next;
+  }
+  return figures;
+}
+
+const REFUSALS: Readonly<Record<Exclude<RecallResult, 'asked'>, string>> = {
+  none: 'This mail lies in no mailbox of webmail.',
+  unread: 'It has been taken back already.',
+  read: 'It has been read already.',
+  gone: 'It is not in the mailbox any more.',
+};
+
+interface WebmailDeps extends ServiceDeps {
+  readonly traces: ClusterTraces;
+}
 
 export type WebmailService = ReturnType<typeof webmailService>;
 
 export function webmailService(deps: WebmailDeps) {
-  const { models, keys, layout } = deps;
+  const { models, keys, layout, traces, settings } = deps;
   const sealed = (secret: string): Promise<string> =>
-    keys
-      .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
-      .catch((error: Error) => {
-        throw toRefusal(error);
-      });
+    keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
   const send = async (name: string, command: WebmailServerCommand, by: Actor): Promise<void> => {
     await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
   };
+  const { webmail, pdf } = deps.models;
+  /** By one of the two ways to a new password. */
+  async function withNewPassword(
+    make: typeof resetAccount,
+    address: string,
+    by: Actor,
+  ): Promise<{ password: string }> {
+    const done = await make(deps, addressOf(address), pdf.policy, metaOf(by)).catch(throwRefusal);
+    if (done.kind === 'refused') throw refusal(done.refusal);
+    await awaitReadModels(deps);
+    return { password: done.password };
+  }
+  async function changeAccount(change: typeof closeAccount, address: string, by: Actor): Promise<void> {
+    const done = await change(deps, addressOf(address), metaOf(by)).catch(throwRefusal);
+    if (done.kind === 'refused') throw refusal(done.refusal);
+    await awaitReadModels(deps);
+  }
   return {
-    ...accountMethods(deps),
-    ...recallMethods(deps),
+    async accounts(
+      request: PageRequest & { state: WebmailAccountState | null },
+    ): Promise<Page<WebmailAccountRow>> {
+      const { search, state } = request;
+      const found = listAccounts(webmail.accounts()).filter(
+        (row) => (state === null || row.state === state) && matches(search, row.address),
+      );
+      return paginate(found, request);
+    },
+    /** Newest first. */
+    history: async ({ address }: { address: string }): Promise<readonly WebmailAccountEventRow[]> =>
+      (await accountHistory(deps, addressOf(address)).catch(throwRefusal)).reverse(),
+    /** No mail is lost with the password before it. */
+    resetPassword: ({ address }: { address: string }, by: Actor) =>
+      withNewPassword(resetAccount, address, by),
+    /** A closed account: what still lies in the mailbox can be read again. */
+    reopen: ({ address }: { address: string }, by: Actor) => withNewPassword(reopenAccount, address, by),
+    close: ({ address }: { address: string }, by: Actor) => changeAccount(closeAccount, address, by),
+    /** What the partner has set up behind the password; the password stays. */
+    removeSecondStep: ({ address }: { address: string }, by: Actor) =>
+      changeAccount(removeTwoFactor, address, by),
+    async statistics(): Promise<WebmailStatistics> {
+      const byState = { invited: 0, told: 0, chosen: 0, closed: 0 }; // legacy name
+      for (const { state } of listAccounts(webmail.accounts())) byState[state] += 1;
+      const { servers, refusedPosts } = readWebmailState(deps.layout);
+      // Each server has every mailbox: the fullest one is nearest to the truth.
+      const counts = servers.flatMap((server) => server.counts ?? []);
+      const most = (values: readonly number[]): number | null =>
+        values.length === 0 ? null : Math.max(...values);
+      return {
+        ...(await messageStatistics(deps.traces, Date.now())),
+        byState,
+        items: most(counts.map(({ items }) => items)),
+        itemsBytes: most(counts.map(({ itemsBytes }) => itemsBytes)),
+        refusedPosts,
+      };
+    },
+    /** Of an unread letter; its sender is told what became of it when the servers have answered. */
+    async recall({ spoolId, recipient }: { spoolId: string; recipient: string }, by: Actor) {
+      const wanted = addressKey(addressOf(recipient));
+      const { mail } = await traces.get(spoolId);
+      const isWanted = (address: string): boolean => addressKey(address) === wanted;
+      const copy = mail?.decision?.recipients
+        .flatMap((item) =>
+          isWanted(item.recipient) ? item.copies : item.copies.filter((c) => isWanted(c.deliverTo)),
+        )
+        .find(({ protection }) => protection === 'webmail');
+      if (!mail?.sender || !copy) throw new AdminRefusal('unknown', REFUSALS.none);
+      const letter = { queueId: copy.queueId, recipient: copy.deliverTo, sender: mail.sender } as const;
+      const answer = await recallMessage(
+        { ...deps, node: settings.node },
+        { ...letter, by: 'operator' },
+        metaOf(by),
+      ).catch(throwRefusal);
+      if (answer !== 'asked') throw new AdminRefusal('not-allowed', REFUSALS[answer]);
+    },
     async servers(): Promise<readonly WebmailServerRow[]> {
       const found = new Map(readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]));
       return models.webmail.servers().map(({ name, host, port, since }) => {

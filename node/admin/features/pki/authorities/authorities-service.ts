@@ -1,22 +1,179 @@
 /** Our own certification authorities, from the read models and the log. */
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { awaitReadModels, clockOf, metaOf, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { companyRootMethods } from './company-root.ts';
-import { crlEntries, type AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
-import { errorCode } from '#node/storage/ledger/execute.ts';
+
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { type AuthorityPurpose, crlEntries } from '#domain/pki/certificates/authority.ts';
+import { type AuthorityRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
+import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
+import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  awaitReadModels,
+  clockOf,
+  metaOf,
+  perform,
+  refusal,
+  type ServiceDeps,
+  throwRefusal,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
+import { resolveShortId } from '#node/admin/server/api/short-id.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
-import { rootKeyMethods } from './root-key.ts';
-import { type AuthoritiesDeps } from './authorities-deps.ts';
-import { type AuthorityRow } from './authorities-types.ts';
-import { undecidedMethods } from './undecided-authorities.ts';
+import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';
+import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
+import { errorCode } from '#node/storage/ledger/execute.ts';
+
+export interface AuthorityRow {
+  readonly authorityId: string;
+  /** `smime/<sha256 hex>` of its certificate. */
+  readonly certificate: string;
+  /** Its common name. */
+  readonly name: string;
+  /** Common name of who issued it; its own for a root. */
+  readonly issuer: string;
+  readonly purpose: AuthorityPurpose | 'root';
+  /** What it issues now. */
+  readonly issues: readonly AuthorityPurpose[];
+  readonly notAfterMs: number;
+  readonly revoked: boolean;
+  /** `away`: its private key lies in a safe. */
+  readonly key: 'here' | 'away';
+  /** Certificates by it that are good today. */
+  readonly inUse: number;
+  readonly listUrl: string;
+  readonly list: { readonly number: number; readonly nextUpdateMs: number; readonly lines: number } | null;
+}
+
+/** It vouched for signed mail, and is neither trusted nor refused. */
+export interface UndecidedAuthority {
+  /** `smime/<sha256 hex>` of its certificate. */
+  readonly id: string;
+  readonly name: string;
+  /** Its own name for a root. */
+  readonly issuer: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+  /** Of some who signed with certificates by it, the latest first. */
+  readonly addresses: readonly string[];
+  readonly mails: number;
+  readonly firstAtMs: number;
+  readonly lastAtMs: number;
+}
+
+export interface KeyFileRequest {
+  readonly p12: Uint8Array;
+  readonly password: string;
+}
+
+export interface WaitingRequest {
+  readonly authorityId: string;
+  /** PKCS#10 in PEM. */
+  readonly pem: string;
+}
+
+export interface AuthoritiesDeps extends ServiceDeps {
+  readonly authority: CertificateAuthority;
+  /** What they have seen with mail. */
+  readonly askGateways: QueryGateways;
+}
+
+/** Authorities that vouched for signed mail and that nobody has decided on, as all gateways have seen them. */
+export function undecidedMethods(deps: AuthoritiesDeps) {
+  return {
+    /** As this gateway has seen them with mail; the latest first. */
+    undecided: async (): Promise<readonly UndecidedAuthority[]> => (await undecidedIn(deps)).map(rowOf),
+    /** `id` may be shortened. What is refused vouches for nobody, whoever stands above it. */
+    async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, by: Actor) {
+      const all = await undecidedIn(deps);
+      const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
+      const { item } = resolveShortId(id, candidates, 'No such authority waits for a decision.');
+      const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, by, 0);
+      if (entry.outcome === 'refused') throw new AdminRefusal('not-allowed', entry.note);
+      await awaitReadModels(deps);
+      const known = deps.models.certificates.get(item.sha256);
+      if (!known) throw new Error('an authority that was imported is not known');
+      await trustCertificate(deps, known, trust, by);
+    },
+  };
+}
+
+/** The latest first. */
+async function undecidedIn({ askGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
+  const isDecided = ({ sha256 }: SeenAuthority): boolean => {
+    const known = models.certificates.get(sha256);
+    const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
+    return isTrusted || known?.trust === 'distrusted' || known?.status === 'revoked';
+  };
+  const seenBy = (await askGateways({ ask: 'authorities' })).flatMap(({ sources }) => sources ?? []);
+  const all = new Map<string, SeenAuthority>();
+  for (const item of seenBy.flatMap(({ authorities = [] }) => authorities)) {
+    const other = all.get(item.sha256);
+    all.set(item.sha256, other ? mergeSightings(other, item) : item);
+  }
+  return [...all.values()].filter((item) => !isDecided(item)).sort((a, b) => b.lastAtMs - a.lastAtMs);
+}
+
+/** By two gateways. */
+const mergeSightings = (a: SeenAuthority, b: SeenAuthority): SeenAuthority => ({
+  ...a,
+  addresses: [...new Set([...a.addresses, ...b.addresses])],
+  mails: a.mails + b.mails,
+  firstAtMs: Math.min(a.firstAtMs, b.firstAtMs),
+  lastAtMs: Math.max(a.lastAtMs, b.lastAtMs),
+});
+
+function rowOf({ sha256, der, addresses, mails, firstAtMs, lastAtMs }: SeenAuthority): UndecidedAuthority {
+  const facts = factsOfCertificate(readCertificate(fromBase64Url(der)), null);
+  return {
+    id: `smime/${sha256}`,
+    name: facts.subject,
+    issuer: facts.issuer,
+    notBeforeMs: facts.notBefore,
+    notAfterMs: facts.notAfter,
+    addresses,
+    mails,
+    firstAtMs,
+    lastAtMs,
+  };
+}
+
+const ROOT_KEY_ERRORS: Readonly<Record<RootKeyRefusal, string>> = {
+  unknown: 'There is no root yet.',
+  'key-is-away': 'Its key is not here any more: it lies in your safe.',
+  'key-is-here': 'Its key is here: nothing has to be brought back.',
+  'another-key': 'This file does not hold the private key of the root.',
+};
+
+const waiting = ({ authorityId, request }: AuthorityRequest): WaitingRequest => ({
+  authorityId,
+  pem: requestPem(fromBase64Url(request)),
+});
 
 export type AuthoritiesService = ReturnType<typeof authoritiesService>;
 
 export function authoritiesService(deps: AuthoritiesDeps) {
+  const { authority, ledger } = deps;
+  const { rootKey } = authority;
+
+  async function done<T>(running: Promise<RootKeyResult<T>>): Promise<T> {
+    const result = await running.catch(throwRefusal);
+    if (result.kind === 'refused') throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS[result.refusal]);
+    await awaitReadModels(deps);
+    return result.value;
+  }
+
+  const isAway = (): boolean => [...deps.models.authorities.authorities()].some(({ keyIsAway }) => keyIsAway);
+
   return {
     /** The root first. */
     list: () => listAuthorities(deps),
@@ -31,8 +188,59 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       await awaitReadModels(deps);
       return made;
     },
-    ...rootKeyMethods(deps),
-    ...companyRootMethods(deps),
+    /** The root's private key as a PKCS#12 file; it stays here. Two persons may have to agree. */
+    async saveKey({ password }: { password: string }, by: Actor): Promise<ExportedFile> {
+      if (isAway()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-is-away']);
+      const action = { act: 'take-root-key', about: {} } as const;
+      return withApproval(deps, action, by, async () => {
+        const bytes = await done(rootKey.save(password, metaOf(by)));
+        return { fileName: 'root-key.p12', mediaType: 'application/x-pkcs12', bytes };
+      });
+    },
+    /** Destroys the root's private key on all gateways. The file has to hold it. */
+    async removeKey(file: KeyFileRequest, by: Actor) {
+      await done(rootKey.remove(file, metaOf(by)));
+    },
+    /** The key is in the memory of this gateway until the time that is given. */
+    async lendKey(file: KeyFileRequest, by: Actor): Promise<{ readonly untilMs: number }> {
+      return { untilMs: await done(rootKey.lend(file, metaOf(by))) };
+    },
+    /** Requests for authorities below somebody else's root that wait for an answer. */
+    requests: async (): Promise<readonly WaitingRequest[]> =>
+      (await readIssuing({ ledger })).state.requests.map(waiting),
+    /** A request (PKCS#10, PEM) for a person's certificate by another authority; its answer is imported. */
+    async requestForPerson(request: { address: string }, by: Actor): Promise<{ readonly pem: string }> {
+      const address = addressOf(request.address);
+      const name = deps.models.people.person(address)?.name ?? '';
+      const done = await authority.requestForPerson({ address, name }, metaOf(by)).catch(throwRefusal);
+      if (done.kind === 'refused') {
+        throw refusal(done.refusal === 'not-our-domain' ? 'not-ours' : done.refusal);
+      }
+      await awaitReadModels(deps);
+      return { pem: requestPem(done.request) };
+    },
+    async requestAuthority(by: Actor): Promise<WaitingRequest> {
+      const request = await authority.requestAuthority(metaOf(by)).catch(throwRefusal);
+      return waiting(request);
+    },
+    async dropRequest({ authorityId }: { authorityId: string }, by: Actor) {
+      const command = { type: 'DropAuthorityRequest' as const, authorityId, at: by.atMs };
+      await perform(deps, issuingDecider, ISSUING_STREAM, command, by);
+    },
+    /** The certificate that somebody else signed, with those above it: PEM, DER or P7B. */
+    async installAuthority(
+      { bytes }: { bytes: Uint8Array },
+      by: Actor,
+    ): Promise<{ readonly authorityId: string }> {
+      const certificates = certificatesInFile(bytes);
+      if (certificates.length === 0) {
+        throw new AdminRefusal('malformed', 'There is no certificate in this file.');
+      }
+      const result = await authority.installAuthority(certificates, metaOf(by)).catch(throwRefusal);
+      if (result.kind === 'refused') throw new AdminRefusal('not-allowed', result.why);
+      await awaitReadModels(deps);
+      return { authorityId: result.authorityId };
+    },
     ...undecidedMethods(deps),
   };
 }

@@ -1,18 +1,32 @@
 /** Authorities of others that issue, for the management: from the read models; changes by their decider, passwords by way of `keys`. */
 
+import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
-import { EXTERNAL_ISSUERS_STREAM, externalIssuersDecider, issuerOfAddress, type AcmeAccount, type ExternalIssuer, type TlsIdentity } from '#domain/pki/certificates/external-issuers.ts';
-import { X509Certificate, createPrivateKey, generateKeyPairSync } from 'node:crypto';
+import {
+  type AcmeAccount,
+  EXTERNAL_ISSUERS_STREAM,
+  type ExternalIssuer,
+  externalIssuersDecider,
+  issuerOfAddress,
+  type TlsIdentity,
+} from '#domain/pki/certificates/external-issuers.ts';
+import type { ExternalRequest } from '#domain/pki/certificates/external-request.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { awaitReadModels, metaOf, perform, refusal, toRefusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  awaitReadModels,
+  metaOf,
+  perform,
+  refusal,
+  type ServiceDeps,
+  throwRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
-import { requestFromIssuer, type EnrolmentResult } from '#node/pki/ca/external-enrolment.ts';
-import { type ExternalRequest } from '#domain/pki/certificates/external-request.ts';
-import { type FetchPort } from '#node/platform/fetch/port.ts';
+import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
+import { type EnrolmentResult, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
 
 export interface IssuerRow extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'> {
   readonly user: string | null;
@@ -75,11 +89,7 @@ export function issuersService(deps: Deps) {
     externalIssuing.issuers.find((item) => item.domain === domain && item.url === url);
 
   const sealedSecret = (secret: string): Promise<string> =>
-    keys
-      .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
-      .catch((error: Error) => {
-        throw toRefusal(error);
-      });
+    keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
 
   /** The key stays: orders that are open belong to it. */
   async function accountOf({ domain, contact }: IssuerChange, url: string): Promise<AcmeAccount> {
@@ -148,9 +158,7 @@ export function issuersService(deps: Deps) {
         issuer,
         person,
         metaOf(by),
-      ).catch((error: Error) => {
-        throw toRefusal(error);
-      });
+      ).catch(throwRefusal);
       await awaitReadModels(deps);
       if (end.kind !== 'not-possible') return end;
       throw refusal(end.refusal === 'not-our-domain' ? 'not-ours' : end.refusal);

@@ -5,8 +5,19 @@
  * Private keys are opened before anything is recorded: a file that needs another password has changed nothing.
  */
 
+import { addressKey } from '#domain/formats/address/address.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { isImported } from '#domain/pki/keys/key-record.ts';
+import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  metaOf,
+  refusal,
+  type ServiceDeps,
+  throwRefusal,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import { type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
 import {
@@ -15,7 +26,8 @@ import {
 } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
-import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
+import { ownKeyFor, updatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry, ImportReport } from './certificates-types.ts';
 import { importCertificate, previewCertificate } from './import-certificate.ts';
 import { importOwnOpenPgp, type OpenedOpenPgpKey, openOpenPgpKey } from './import-openpgp-keys.ts';
@@ -27,7 +39,7 @@ import {
   openPrivateKey,
   refusedKey,
 } from './import-smime-keys.ts';
-import { assignBestKeys } from './provision-imported.ts';
+import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
 interface ImportRequest {
   readonly fileName: string;
@@ -62,9 +74,7 @@ export async function previewFile(
   request: ImportRequest,
   atMs: number,
 ): Promise<ImportReport> {
-  const opened = await openFile(deps, request).catch((error: Error) => {
-    throw toRefusal(error);
-  });
+  const opened = await openFile(deps, request).catch(throwRefusal);
   const entries = [...opened.entries, ...opened.smime.flatMap((file) => file.refused)];
   const ownKey = (name: string): ImportEntry => {
     return { what: 'private-key', name, outcome: 'new', note: 'With its private key.', id: null };
@@ -186,9 +196,9 @@ async function importSmime(deps: ServiceDeps, opened: Opened, by: Actor): Promis
     else if (!done.has(entry.certificate.sha256)) {
       done.add(entry.certificate.sha256);
       const { publicKeySha256 } = entry.certificate;
-      const request = ownKeyFor(deps.models, { addresses: addressesOf(entry.certificate), publicKeySha256 });
-      if (request) people.add(request.address);
-      const keyId = keyIds.get(publicKeySha256) ?? request?.keyId ?? null;
+      const ownKey = ownKeyFor(deps.models, { addresses: addressesOf(entry.certificate), publicKeySha256 });
+      if (ownKey) people.add(ownKey.address);
+      const keyId = keyIds.get(publicKeySha256) ?? ownKey?.keyId ?? null;
       entries.push(await importCertificate(deps, entry.certificate, keyId, by, index));
     }
   }
@@ -229,3 +239,54 @@ const unreadable = (name: string, note: string): ImportEntry => ({
   note,
   id: null,
 });
+
+/** The read models have to show the import already. */
+async function assignBestKeys(
+  deps: ServiceDeps,
+  address: string,
+  technology: 'smime' | 'openpgp',
+  by: Actor,
+): Promise<void> {
+  const command =
+    technology === 'smime' ? bestSmime(deps, address, by) : await bestOpenPgp(deps, address, by);
+  if (!command) return;
+  const meta = { ...metaOf(by), requestId: `${by.requestId}|${technology}|${addressKey(address)}` };
+  const done = await execute(deps.ledger, personDecider, personStream(addressKey(address)), command, meta);
+  if (done.kind === 'refused') throw refusal(done.refusal);
+}
+
+function bestSmime({ models }: ServiceDeps, address: string, { atMs }: Actor): PersonCommand | null {
+  const smime = updatedSmimeKeys(models, address, atMs);
+  return smime && { type: 'EquipWithSmime', smime, at: atMs };
+}
+
+/** One that partners can answer to goes first, then one that an operator imported, then the one that lasts longest. */
+async function bestOpenPgp(
+  { models }: ServiceDeps,
+  address: string,
+  by: Actor,
+): Promise<PersonCommand | null> {
+  const { describeKey } = await openPgpKeys();
+  const { abilitiesOfKey } = await openPgpAbilities();
+  const candidates = [];
+  for (const { facts, status } of models.ownKeys.ofAddress(address)) {
+    if (facts.technology !== 'openpgp' || status !== 'active') continue;
+    const publicKey = fromBase64Url(facts.publicKey);
+    const { sign, encrypt } = await abilitiesOfKey(publicKey, by.atMs);
+    if (!sign.can || facts.usage === 'encrypt') continue;
+    const { expiresAtMs, fingerprint, createdAtMs } = await describeKey(publicKey, by.atMs);
+    const rank = [
+      Number(encrypt.can && facts.usage !== 'sign'),
+      Number(isImported(facts)),
+      expiresAtMs ?? Infinity,
+      createdAtMs,
+    ];
+    candidates.push({ rank, openPgp: { keyId: facts.keyId, fingerprint, notAfter: expiresAtMs } });
+  }
+  const [best] = candidates.sort((a, b) => {
+    const place = a.rank.findIndex((value, i) => value !== b.rank[i]);
+    return place < 0 ? 0 : a.rank[place]! < b.rank[place]! ? 1 : -1;
+  });
+  if (!best || best.openPgp.keyId === models.people.person(address)?.openPgp?.keyId) return null;
+  return { type: 'EquipWithOpenPgp', openPgp: best.openPgp, at: by.atMs };
+}

@@ -4,12 +4,13 @@
  */
 
 import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { matches, paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
+import { undecidedKeys } from '#projections/pending-keys.ts';
 import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowDeps } from './certificate-rows.ts';
-import type { CertificateRow } from './certificates-types.ts';
+import type { CertificateRow, Conflict } from './certificates-types.ts';
 import { ownAuthorities } from './known-certificates.ts';
 
 /** With what it can be sorted by. */
@@ -118,4 +119,31 @@ function eachOnce(keys: Iterable<OwnKey>): Iterable<OwnKey> {
       shown.set(id, key);
   }
   return shown.values();
+}
+
+/** What waits for an operator's word, beside what is in use meanwhile. */
+export async function listConflicts(
+  deps: ServiceDeps,
+  request: PageRequest,
+  rows: RowDeps,
+): Promise<Page<Conflict>> {
+  const all = undecidedKeys(deps.models, rows.nowMs).filter(({ address }) =>
+    matches(request.search, address),
+  );
+  const shown = paginate(all.reverse(), request); // The newest first.
+  const conflicts = await Promise.all(
+    shown.rows.map(async ({ address, id, inUse }): Promise<Conflict[]> => {
+      const came = await rowById(deps, id, rows);
+      return came ? [{ address, came, inUse: inUse === null ? null : await rowById(deps, inUse, rows) }] : [];
+    }),
+  );
+  return { rows: conflicts.flat(), total: shown.total };
+}
+
+async function rowById({ models }: ServiceDeps, id: string, rows: RowDeps): Promise<CertificateRow | null> {
+  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const certificate = models.certificates.get(fingerprint);
+  if (certificate) return certificateRow(certificate, rows);
+  const key = models.partnerKeys.get(fingerprint);
+  return key ? partnerKeyRow(key, rows) : null;
 }

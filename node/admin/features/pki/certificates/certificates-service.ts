@@ -19,17 +19,17 @@ import {
   perform,
   refusal,
   type ServiceDeps,
-  toRefusal,
+  throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type EndingRow, listExpiries, isRoutine } from '#node/pki/ca/expiries.ts';
+import { type EndingRow, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
 import { readIssuing } from '#node/pki/ca/own-authority.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
-import { exportFile } from './certificate-export.ts';
+import { exportFile, exportMany } from './certificate-export.ts';
 import { importFile, previewFile } from './certificate-import.ts';
-import { type CertificateListRequest, listCertificates } from './certificate-list.ts';
+import { type CertificateListRequest, listCertificates, listConflicts } from './certificate-list.ts';
 import {
   certificateRow,
   chainOf,
@@ -44,20 +44,15 @@ import type {
   RecoverableKey,
   RevocationReason,
 } from './certificates-types.ts';
-import { listConflicts } from './conflicts.ts';
-import { createKeys } from './create-keys.ts';
-import { exportMany } from './export-many.ts';
+import { createKeys, renewOwnKey } from './create-keys.ts';
 import { assignKey, chooseTagMark, reachOf } from './key-assignments.ts';
 import { recoverKeys } from './key-recovery.ts';
 import { findCertificate, isTrustedAuthority, ownAuthorities } from './known-certificates.ts';
 import { abilitiesOf, chooseProfile } from './partner-profiles.ts';
 import { exportPrivateKey, staysInHsm } from './private-export.ts';
 import { recoverableKeys } from './recoverable-keys.ts';
-import { renewOwnKey } from './renew-own-key.ts';
-import { exportRevocation } from './revocation-certificate.ts';
-import { revokeOpenPgp } from './revoke-openpgp.ts';
-import { trustCertificate } from './trust-certificate.ts';
-import { trustPartnerKey } from './trust-partner-key.ts';
+import { exportRevocation, revokeOpenPgp } from './revoke-openpgp.ts';
+import { trustCertificate, trustPartnerKey } from './trust-certificate.ts';
 
 const LIST_TIMEOUT_MS = 400; // Somebody types: what takes longer is told by the next look.
 
@@ -159,11 +154,7 @@ export function certificatesService(deps: CertificatesDeps) {
     async revoke({ id, reason }: { id: string; reason: RevocationReason }, by: Actor) {
       if (models.certificates.get(fingerprintOf(id))) {
         await mustNotIssueNow(deps, fingerprintOf(id));
-        const done = await deps.authority
-          .revoke(fingerprintOf(id), reason, metaOf(by))
-          .catch((error: Error) => {
-            throw toRefusal(error);
-          });
+        const done = await deps.authority.revoke(fingerprintOf(id), reason, metaOf(by)).catch(throwRefusal);
         if (done.kind === 'refused') throw refusal(done.refusal);
         return awaitReadModels(deps);
       }

@@ -16,7 +16,8 @@ import {
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { openPgpProvisioning } from './lazy-openpgp.ts';
+import { errorCode } from '#node/storage/ledger/execute.ts';
+import { oneOpenPgpRenewal, openPgpProvisioning } from './lazy-openpgp.ts';
 
 /** `address`: or a domain of ours. `isAnew`: a certificate also where there is a good one. */
 export async function createKeys(
@@ -56,4 +57,23 @@ export async function createKeys(
     throw toRefusal(error as Error);
   }
   return ids;
+}
+
+/** Renews an OpenPGP key of ours because an operator wants it: partners encrypt to another subkey, and know the key as before. */
+export async function renewOwnKey(deps: ServiceDeps, fingerprint: string, by: Actor): Promise<void> {
+  const records = deps.models.ownKeys.allOfFingerprint(fingerprint);
+  if (records.length === 0) throw refusal('unknown');
+  if (records.some(({ facts }) => facts.owner.kind !== 'person'))
+    throw new AdminRefusal('not-allowed', 'Nobody encrypts to this key: it only certifies others.');
+  const { renewOpenPgpKey } = await oneOpenPgpRenewal();
+  const keyIds = records.filter(({ status }) => status === 'active').map(({ facts }) => facts.keyId);
+  const isDone = await renewOpenPgpKey(deps, keyIds, metaOf(by)).catch((error: Error) => {
+    if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
+    throw new AdminRefusal(
+      'not-allowed',
+      'The secret of its primary key is kept elsewhere. Add a subkey there, and import the key again.',
+    );
+  });
+  if (!isDone) throw refusal('revoked');
+  await awaitReadModels(deps);
 }

@@ -13,10 +13,9 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
+import { exportName } from './certificate-export.ts';
 import type { ExportedFile } from './certificates-types.ts';
-import { exportName } from './export-name.ts';
-import { passwordFor } from './export-password.ts';
-import { staysInHsm } from './private-export.ts';
+import { passwordFor, staysInHsm } from './private-export.ts';
 import { type FoundKey, recoverableKeys } from './recoverable-keys.ts';
 import { type NamedFile, zipOf } from './zip-file.ts';
 

@@ -4,15 +4,33 @@
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import {
+  type GuardedAction,
+  requestApproval,
+  withApproval,
+} from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issuersAbove } from '#node/pki/keyring/issuer-chain.ts';
+import { exportName } from './certificate-export.ts';
 import type { ExportedFile } from './certificates-types.ts';
-import { exportName } from './export-name.ts';
-import { passwordFor } from './export-password.ts';
+
+const PASSWORD_CHARS_MIN = 8; // It protects private keys on their way to another program.
+
+/** The password of a file with private keys. Without one the consent is asked for, where one is needed, and nothing leaves. */
+export async function passwordFor(
+  deps: ServiceDeps,
+  action: GuardedAction,
+  password: string,
+  by: Actor,
+): Promise<string> {
+  if (password === '') await requestApproval(deps, action, by);
+  if ([...password].length >= PASSWORD_CHARS_MIN) return password;
+  const text = `Choose a password of at least ${PASSWORD_CHARS_MIN} characters for the file.`;
+  throw new AdminRefusal('malformed', text);
+}
 
 export async function exportPrivateKey(
   deps: ServiceDeps,
@@ -25,9 +43,7 @@ export async function exportPrivateKey(
   return withApproval(deps, action, by, async () => {
     const command = { type: 'RecordKeyExport' as const, keyId, certificate, at: by.atMs };
     await perform(deps, exportDecider, exportStream(keyId), command, by);
-    return file(password).catch((error: Error) => {
-      throw toRefusal(error);
-    });
+    return file(password).catch(throwRefusal);
   });
 }
 

@@ -1,8 +1,7 @@
 /** The keys of whole mail domains: recorded like those of a person with the name of RFC 3183. */
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
-import { createKeys } from '#node/admin/features/pki/certificates/create-keys.ts';
-import { renewOwnKey } from '#node/admin/features/pki/certificates/renew-own-key.ts';
+import { createKeys, renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';

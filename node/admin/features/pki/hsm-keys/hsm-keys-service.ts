@@ -12,18 +12,49 @@ import {
   awaitReadModels,
   perform,
   type ServiceDeps,
-  toRefusal,
+  throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { profileFor } from '#node/pki/ca/effective-profile.ts';
 import { readKeyResidence } from '#node/pki/ca/generate-key.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
+import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { handleSearch } from './find-handles.ts';
 import type { FoundHandles, ResidentKeyRow, ResidentKeys } from './hsm-keys-types.ts';
-import { missingCapability } from './token-capabilities.ts';
+
+/** Whether this gateway's token can use the keys that an operator wants made there. One that it makes and cannot use stops mail. */
+type Uses = Partial<Record<KeyAlgorithm['type'], HsmUse>>;
+const SIGNS: Uses = { rsa: 'rsa-sign', ec: 'ecdsa-sign' };
+const OPENS: Uses = { rsa: 'rsa-decrypt', ec: 'ecdh' };
+
+export interface AlgorithmsInUse {
+  readonly authorities: readonly KeyAlgorithm['type'][];
+  readonly people: readonly KeyAlgorithm['type'][];
+}
+
+/** For the operator; null: it lacks nothing of that. */
+export function missingCapability(
+  lacks: HsmStatus['lacks'],
+  wanted: KeyResidence,
+  { authorities, people }: AlgorithmsInUse,
+): string | null {
+  const another = 'Choose another kind of key in the certificate profile, or leave these keys in the log.';
+  const leave = 'Leave these keys in the log.';
+  const needs = [
+    { kind: 'authorities', uses: authorities.map((type) => SIGNS[type]), way: leave },
+    { kind: 'signing', uses: people.map((type) => SIGNS[type]), way: another },
+    { kind: 'decryption', uses: people.map((type) => OPENS[type]), way: another },
+    { kind: 'dkim', uses: [SIGNS.rsa], way: leave },
+  ] as const;
+  for (const { kind, uses, way } of needs) {
+    const lack = wanted[kind] && lacks.find(({ use }) => uses.some((item) => item === use));
+    if (lack) return `The HSM lacks ${lack.mechanism}, which keys for ${kind} need. ${way}`;
+  }
+  return null;
+}
 
 const NO_HSM =
   'This gateway has no HSM. Enter it as `hsm` in sealgate.yaml first: docs/guides/hsm.md says how.';
@@ -37,7 +68,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
     async read(): Promise<ResidentKeys> {
       const names = new Map((await gatewaysOf(deps)).map(({ node, name }) => [node, name]));
       const use = deps.past ? null : await keys.residentUse({}).catch(() => null);
-      const request = use?.asked.map((item) => ({
+      const requests = use?.asked.map((item) => ({
         ...item,
         gateway: names.get(item.gateway) ?? item.gateway,
       }));
@@ -45,17 +76,13 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
         residence: await readKeyResidence(deps),
         hasHsm,
         keys: [...models.ownKeys.all()].flatMap((key) => rowsOf(key, names)),
-        use: use && { ...use, asked: request ?? [] },
+        use: use && { ...use, asked: requests ?? [] },
       };
     },
     /** Looks for all these keys in this gateway's token now, as it does by itself from time to time. */
     async find(): Promise<FoundHandles> {
       if (!hasHsm) throw new AdminRefusal('not-allowed', NO_HSM);
-      const found = await handleSearch(deps, Date.now)
-        .look('all')
-        .catch((error: Error) => {
-          throw toRefusal(error);
-        });
+      const found = await handleSearch(deps, Date.now).look('all').catch(throwRefusal);
       await awaitReadModels(deps);
       return found;
     },

@@ -11,7 +11,7 @@ import { previewFile } from '#node/admin/features/pki/certificates/certificate-i
 import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
@@ -87,9 +87,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     fingerprint?: string,
   ): Promise<SourceFindings> {
     const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: current().waitMs };
-    const answer = await querySource(source, keys, options).catch((error: Error) => {
-      throw toRefusal(error);
-    });
+    const answer = await querySource(source, keys, options).catch(throwRefusal);
     if (answer.kind !== 'answered') return { source: source.name, problem: answer.why, keys: [] };
     const found: FoundKey[] = [];
     for (const bytes of single(answer.found).slice(0, KEYS_MAX)) {
@@ -116,9 +114,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     },
     /** Passwords in clear; an empty one leaves that of the source with this name and server as it is. */
     async set({ search }: { search: KeySearch }, by: Actor) {
-      const sources = await Promise.all(search.sources.map(sealed)).catch((error: Error) => {
-        throw toRefusal(error);
-      });
+      const sources = await Promise.all(search.sources.map(sealed)).catch(throwRefusal);
       const command = { type: 'SetKeySearch', search: { ...search, sources }, at: by.atMs } as const;
       await perform(deps, keySearchDecider, KEY_SEARCH_STREAM, command, by);
     },

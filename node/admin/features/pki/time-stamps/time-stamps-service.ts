@@ -8,7 +8,7 @@ import {
   timeStampDecider,
 } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
@@ -70,9 +70,7 @@ export function timeStampsService(deps: Deps) {
     const sealed = keys.sealToken({ purpose: 'server-password', data: Buffer.from(password, 'utf8') });
     return {
       name,
-      password: await sealed.catch((error: Error) => {
-        throw toRefusal(error);
-      }),
+      password: await sealed.catch(throwRefusal),
     };
   }
 
@@ -101,9 +99,7 @@ export function timeStampsService(deps: Deps) {
       const server = serverOf(url);
       if (!server) throw new AdminRefusal('unknown', 'There is no such time stamp server.');
       const startedMs = performance.now();
-      const end = await requestTimeStamp(deps, server, randomBytes(32)).catch((error: Error) => {
-        throw toRefusal(error);
-      });
+      const end = await requestTimeStamp(deps, server, randomBytes(32)).catch(throwRefusal);
       if (end.kind === 'failed') return { ok: false, why: end.why };
       const { atMs, authority } = end;
       return { ok: true, atMs, authority, tookMs: Math.round(performance.now() - startedMs) };

@@ -7,13 +7,106 @@ import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/mes
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { MOMENTS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { AccessRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import { type Change, EFFECTS } from '#node/admin/features/policy/records/changed-decision.ts';
 import type { RecordReader } from '#node/admin/features/policy/records/record-reader.ts';
-import { ruleSetAt } from '#node/admin/features/policy/rules/rule-set-at.ts';
+import type { ReplayedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
+import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
+import { ruleSetAt } from '#node/admin/features/policy/rules/policy-service.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import type { DraftComparison, Replay } from './decisions-types.ts';
-import { mergeTrials } from './merge-trials.ts';
+
+export interface Replay {
+  readonly spoolId: string;
+  readonly recipients: readonly (ReplayedDecision & {
+    /** Where its record lies; empty on a gateway on its own. */
+    readonly gateway: string;
+  })[];
+  /** Nothing is recorded of the decision about them. */
+  readonly missing: readonly string[];
+  /** Gateways that gave no answer: what is missing may lie there. */
+  readonly silent: readonly string[];
+}
+
+export interface ComparedGroup extends Change {
+  readonly recipients: number;
+  /** Of them, for whom a key would have been looked for first; what would have been found is not known. */
+  readonly looksForKey: number;
+  /** The newest ones. */
+  readonly examples: readonly {
+    readonly spoolId: string;
+    readonly atMs: number;
+    readonly recipient: string;
+  }[];
+}
+
+export interface DraftComparison {
+  /** What was looked at. */
+  readonly mails: number;
+  readonly recipients: number;
+  /** When the oldest of them was decided; null: there are none. */
+  readonly sinceMs: number | null;
+  readonly changed: number;
+  /** What matters most comes first. */
+  readonly groups: readonly ComparedGroup[];
+  /** Recipients about whom the draft asks for what was not recorded, as `UnknownRecipient` says it. */
+  readonly unknown: readonly { readonly asked: string; readonly recipients: number }[];
+  /** Gateways that gave no answer: their mails are missing. */
+  readonly silent: readonly string[];
+  /** `protect.decisionsKeptDays` of this gateway. */
+  readonly keptDays: number;
+}
+
+const EXAMPLES_MAX = 5;
+const GROUPS_MAX = 200; // More is not read by a person; the counts are of all.
+
+/** What the gateways of a cluster found when they tried a draft, put together: the newest mails of all of them. Pure. */
+export function mergeTrials(
+  tried: readonly TriedMails[],
+  mailsMax: number,
+): Omit<DraftComparison, 'silent' | 'keptDays'> {
+  const mails = tried
+    .flatMap((item) => item.mails)
+    .sort(([a], [b]) => b - a)
+    .slice(0, mailsMax);
+  const sinceMs = mails.at(-1)?.[0] ?? null;
+  const counts = ({ atMs }: { readonly atMs: number }): boolean => sinceMs !== null && atMs >= sinceMs;
+  const groups = new Map<string, ComparedGroup>();
+  let changed = 0;
+  for (const { changes, changed: found } of tried) {
+    for (const { change: index, looksForKey, ...example } of found.filter(counts)) {
+      const change = changes[index]!;
+      // Without the codes, which gateways of earlier versions do not send.
+      const { effect, from, to } = change;
+      const key = JSON.stringify([effect, from.rule, from.result, to.rule, to.result]);
+      const group = groups.get(key) ?? { ...change, recipients: 0, looksForKey: 0, examples: [] };
+      groups.set(key, {
+        ...group,
+        recipients: group.recipients + 1,
+        looksForKey: group.looksForKey + (looksForKey ? 1 : 0),
+        examples: newest([...group.examples, example]),
+      });
+      changed += 1;
+    }
+  }
+  const unknown = new Map<string, number>();
+  for (const { asked: request } of tried.flatMap((item) => item.unknown).filter(counts))
+    unknown.set(request, (unknown.get(request) ?? 0) + 1);
+  return {
+    mails: mails.length,
+    recipients: mails.reduce((sum, [, recipients]) => sum + recipients, 0),
+    sinceMs,
+    changed,
+    groups: [...groups.values()].sort(byWeight).slice(0, GROUPS_MAX),
+    unknown: [...unknown].map(([request, recipients]) => ({ asked: request, recipients })),
+  };
+}
+
+const newest = (examples: ComparedGroup['examples']): ComparedGroup['examples'] =>
+  examples.toSorted((a, b) => b.atMs - a.atMs).slice(0, EXAMPLES_MAX);
+
+const byWeight = (a: ComparedGroup, b: ComparedGroup): number =>
+  EFFECTS.indexOf(a.effect) - EFFECTS.indexOf(b.effect) || b.recipients - a.recipients;
 
 const FIND_MS = 10_000; // A few files are opened.
 const COMPARE_MS = 60_000;

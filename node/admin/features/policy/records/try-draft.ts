@@ -27,7 +27,7 @@ export interface DraftTrial {
   readonly sinceMs: number;
 }
 
-/** What one gateway finds; several are put together by time (merge-trials.ts). */
+/** What one gateway finds; several are put together by time in `mergeTrials`. */
 export interface TriedMails {
   /** Each mail that was looked at: when it was decided, and for how many recipients. */
   readonly mails: readonly (readonly [atMs: number, recipients: number])[];
@@ -104,16 +104,16 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
       try {
         if (record.words < schema) throw new NotRecorded('*');
         const before = decided(inForce, viewFor(inForce, own));
-        const request = viewFor(drafted, own);
-        const named = othersNamed(drafted.compiled, request.mail, recipient, view.past, ['forward']);
+        const view = viewFor(drafted, own);
+        const named = othersNamed(drafted.compiled, view.mail, recipient, view.past, ['forward']);
         const stranger = named.find((address) => !own.others?.some((item) => item.address === address));
         if (stranger !== undefined) throw new NotRecorded(stranger);
-        const after = decided(drafted, request);
+        const after = decided(drafted, view);
         const change = changeBetween(before, after, view.mail, recipient, own.others);
         if (!change) continue;
         const looksForKey =
           recipient.keySearch === undefined &&
-          keysAskedFor(drafted.compiled, request.mail, recipient, view.past).length > 0;
+          keysAskedFor(drafted.compiled, view.mail, recipient, view.past).length > 0;
         changed.set(key, { ...place, change: indexOf(change), looksForKey });
       } catch (error) {
         if (!(error instanceof NotRecorded)) throw error;

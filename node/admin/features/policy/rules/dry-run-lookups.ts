@@ -2,11 +2,12 @@
  * What a dry run is answered. It asks for keys exactly as the mail line does; it never makes any.
  */
 
+import { sourcesFor } from '#domain/pki/partners/key-search.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { AnswerPdfPassword } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
-import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
-import { offlineKeySearch } from './offline-key-search.ts';
+import { type AnswerPorts, answersTo } from '#node/mail/protect/requests/request-handlers.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 
 type Asked = Parameters<typeof answersTo>[0];
 
@@ -40,4 +41,14 @@ export function dryRunLookups(
     organisationOfListener: listenersOf(settings),
     nowMs,
   });
+}
+
+/** The search for keys as the dry run has it: it says who would be asked, and asks nobody. */
+export function offlineKeySearch({ keySearch }: Pick<ReadModels, 'keySearch'>): AnswerPorts['search'] {
+  return {
+    sourcesFor: (address, methods) => sourcesFor(keySearch.search, address, methods).map(({ name }) => name),
+    ask: async () => ({ kind: 'refused', why: 'a dry run asks nobody' }),
+    used: () => {},
+    summaryFor: () => '',
+  };
 }

@@ -1,19 +1,27 @@
 /** The rule book of the management: state, draft, publication, dry run */
 
+import { decodeEvent } from '#domain/kernel/decider.ts';
 import { directionOf } from '#domain/policy/facts.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { type RuleBookCommand, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
+import {
+  RULE_BOOK_STREAM,
+  type RuleBookCommand,
+  type RuleBookEvent,
+  ruleBookDecider,
+  ruleBookStream,
+} from '#domain/policy/rule-book-record.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SavedRuleBook } from '#projections/policy.ts';
 import type { DryRuns } from './dry-runs.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail, RuleBookState, Whose } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
-import { ruleSetAt } from './rule-set-at.ts';
 
 interface ExplainRequest extends Whose {
   /** Rejects the request if another organisation's rules would apply. */
@@ -156,4 +164,29 @@ async function explain(
     });
     return { ...decision, actions: [formatReason(step)], actionCodes: [step], copies: [], ...result };
   });
+}
+
+type Deps = Pick<ServiceDeps, 'ledger' | 'models'> & { readonly nowMs: () => number };
+
+/**
+ * Puts drafts into force at the time that was chosen for them. Every gateway looks; the first one records it.
+ * A draft whose time passed while no change was possible is published as soon as one is.
+ */
+export async function publishDue({ ledger, models, nowMs }: Deps): Promise<void> {
+  for (const { owner, schedule, version } of [...models.policy.scheduled()]) {
+    const atMs = nowMs();
+    if (atMs < schedule.fromMs) continue;
+    const stream = ruleBookStream(owner);
+    const meta = { requestId: `due|${stream}|${version}`, actor: schedule.by, reason: schedule.reason, atMs };
+    await execute(ledger, ruleBookDecider, stream, { type: 'PublishRuleBookWhenDue', at: atMs }, meta);
+  }
+}
+
+/** The rules that were published at one position of the log. */
+export async function ruleSetAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleBook> {
+  const [event] = await ledger.read(BigInt(position), 1);
+  const isRules = event?.stream === RULE_BOOK_STREAM || event?.stream.startsWith(`${RULE_BOOK_STREAM}/`);
+  const change = event && isRules ? decodeEvent<RuleBookEvent>(ruleBookDecider, event) : null;
+  if (change?.type === 'RuleBookPublished') return change.book;
+  throw new AdminRefusal('unavailable', `No rules were published at position ${position} of the log.`);
 }

@@ -10,7 +10,7 @@ import {
   awaitReadModels,
   perform,
   type ServiceDeps,
-  toRefusal,
+  throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { backupStatus } from './backup-status.ts';
@@ -72,11 +72,7 @@ class Runner {
 
   async #begin(by: Actor): Promise<{ name: string; finish(): Promise<void> }> {
     const deps = this.#deps;
-    const [{ node }] = await Promise.all([deps.ledger.identity(), awaitReadModels(deps)]).catch(
-      (error: Error) => {
-        throw toRefusal(error);
-      },
-    );
+    const [{ node }] = await Promise.all([deps.ledger.identity(), awaitReadModels(deps)]).catch(throwRefusal);
     const { backups } = deps.models;
     const plan = backups.planned?.plan;
     if (!plan)

@@ -25,8 +25,8 @@ import {
 import type { BackupRunner } from './backup-runner.ts';
 import { backupStatus } from './backup-status.ts';
 import type { BackupPlanChange, BackupPlanRow, BackupState } from './backup-types.ts';
+import { openTargetStore } from './make-backup.ts';
 import { supportBundle } from './support-bundle.ts';
-import { openTargetStore } from './target-store.ts';
 
 const LIST_MS = 30_000; // An operator waits for it.
 

@@ -1,11 +1,14 @@
 /** One backup from its first octet to its end: stored, fetched back and tested; only then are old ones removed. */
-import type { BackupPlan } from '#domain/admin/backup/backup-plan.ts';
-import type { BackupEnd } from '#domain/admin/backup/backup-run.ts';
+import type { BackupPlan, BackupTarget } from '#domain/admin/backup/backup-plan.ts';
+import { expiredBackups, KEPT_MIN } from '#domain/admin/backup/backup-plan.ts';
+import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
 import { type BackupJob, startJob } from '#node/admin/backup/start-job.ts';
+import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
+import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { BackupProgress } from './backup-types.ts';
-import { removeExpired } from './remove-expired.ts';
-import { openTargetStore } from './target-store.ts';
 
 const PROBLEM_CHARS_MAX = 500; // It stands in an event.
 
@@ -50,4 +53,49 @@ export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Pro
   } finally {
     await job?.end();
   }
+}
+
+/** Removes this gateway's old backups after a new one has passed its test. The last ones that have passed theirs stay. */
+interface NewBackup {
+  readonly name: string;
+  /** The id of this gateway. */
+  readonly node: string;
+  readonly madeAtMs: number;
+  readonly keepDays: number;
+}
+
+/** Never rejects: a store may forbid it on purpose, and the new backup is good all the same. */
+export async function removeExpired(
+  { ledger, log }: Pick<ServiceDeps, 'ledger' | 'log'>,
+  store: BackupStore,
+  made: NewBackup,
+): Promise<void> {
+  try {
+    const own = (await store.list()).filter(({ node }) => node === made.node);
+    const tested = new Set([made.name]); // Its end is not recorded yet.
+    // From the log: after a long row of failures the read models have forgotten the good ones before it.
+    for (const { name } of own) {
+      if (tested.size === KEPT_MIN) break;
+      if (hasPassed(foldStream(backupDecider, await ledger.readStream(backupStream(name))))) tested.add(name);
+    }
+    for (const { name } of expiredBackups(own, made.keepDays, made.madeAtMs, (item) =>
+      tested.has(item.name),
+    )) {
+      await store.remove(name);
+      log.info({ backup: name }, 'old backup removed');
+    }
+  } catch (error) {
+    log.warn({ problem: (error as Error).message }, 'old backups could not be removed');
+  }
+}
+
+/** The store that a plan names; its secret is opened by `keys` for this one use. */
+export async function openTargetStore(
+  { keys, settings }: Pick<ServiceDeps, 'keys' | 'settings'>,
+  target: BackupTarget,
+  stop: AbortSignal,
+): Promise<BackupStore> {
+  if (target.kind === 'folder') return folderStore(target.path);
+  const secret = await keys.openToken({ purpose: 'server-password', token: target.secret });
+  return s3Store({ ...target, ...settings.fetch, secretKey: Buffer.from(secret).toString('utf8') }, stop);
 }

@@ -1,10 +1,59 @@
 /** The members of the cluster as the management shows them, out of the ledger's view, the log and the engine. Pure. */
+
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import type { ClusterDetails } from '#node/cluster/administration/port.ts';
 import { type ClusterFacts, seenMembers } from '#node/cluster/membership/member/seen-members.ts';
-import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
+import { readCounts, type ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import { shadowModeOf } from '#node/cluster/shadow/holder-choice.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type ClusterCondition, clusterCondition } from './cluster-condition.ts';
-import type { ClusterMemberRow } from './cluster-types.ts';
+import type { ClusterGlance, ClusterMemberRow } from './cluster-types.ts';
+
+/**
+ * The cluster in short, for health. The ledger's view is of now; what the members of the engine say of themselves is what
+ * they said the last time: a dead one would let health wait for its timeout.
+ */
+const NOTHING_KNOWN = { engine: [], room: null, engineFault: '' } as const;
+const RETRY_MS = 5_000; // The page's own rhythm.
+
+/** Rejects as the ledger's calls do; null on a gateway on its own. */
+export function clusterSummary(
+  { ledger, settings, layout }: Pick<ServiceDeps, 'ledger' | 'settings' | 'layout'>,
+  cluster: Pick<ClusterClient, 'view' | 'details'>,
+): () => Promise<ClusterGlance | null> {
+  let known: Pick<ClusterDetails, 'engine' | 'room' | 'engineFault'> = NOTHING_KNOWN;
+  let askedMs = Number.NEGATIVE_INFINITY;
+
+  function askEngine(): void {
+    const nowMs = performance.now();
+    if (nowMs - askedMs < RETRY_MS) return;
+    askedMs = nowMs;
+    cluster.details().then(
+      (details) => {
+        known = details;
+      },
+      () => {
+        known = NOTHING_KNOWN;
+      },
+    );
+  }
+
+  return async () => {
+    const [view, log] = await Promise.all([cluster.view(), ledger.status()]);
+    if (view.mode === 'single') return null;
+    askEngine();
+    const { engine, room, engineFault } = known;
+    const facts = { view, log, engine };
+    const rows = memberRows(facts);
+    const condition = conditionOf(facts, rows, settings, readCounts(layout.shadowCounts));
+    if (condition === null) return null;
+    const members = rows.map(({ name, role, isSelf, alive, behind, twinHosts }) => ({
+      ...{ name, role, isSelf, alive, behind, twinHosts },
+    }));
+    return { condition, generation: view.generation, members, room, engineFault };
+  };
+}
 
 export function memberRows(facts: ClusterFacts): ClusterMemberRow[] {
   const { view } = facts;

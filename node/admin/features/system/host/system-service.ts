@@ -50,16 +50,16 @@ export function systemService(deps: SystemDeps, status: StatusService) {
   }
 
   async function peerSince(node: string): Promise<number | null> {
-    const text = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
-    return text?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
+    const response = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+    return response?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
   }
 
   /** A `peer` that is restarted cannot carry the answer back: the new one shows that it was done. */
   async function actThere(node: string, request: MachineRequest, by: Actor): Promise<Answer | null> {
     const sinceMs = request.act === 'restart' && request.process === 'peer' ? await peerSince(node) : null;
     const endMs = performance.now() + ACT_THERE_MS;
-    const text = await ask(node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
-    if (text !== null || sinceMs === null) return text;
+    const response = await ask(node, { ask: 'machine-act', request, by }, ACT_THERE_MS);
+    if (response !== null || sinceMs === null) return response;
     for (; performance.now() < endMs; await wait(POLL_MS)) {
       if (((await peerSince(node)) ?? sinceMs) !== sinceMs) return {};
     }
@@ -81,8 +81,8 @@ export function systemService(deps: SystemDeps, status: StatusService) {
     /** This one first. */
     async machines(): Promise<readonly MachineRow[]> {
       const rows = (await otherGateways()).map(async ({ node, name }) => {
-        const text = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
-        return { name, isThis: false, state: text?.state ?? null };
+        const response = await ask(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+        return { name, isThis: false, state: response?.state ?? null };
       });
       const own = machineState(deps, status).then((state) => ({ name: settings.node, isThis: true, state }));
       return Promise.all([own, ...rows]);
@@ -92,9 +92,9 @@ export function systemService(deps: SystemDeps, status: StatusService) {
       if (gateway === undefined || gateway === settings.node) return runHostAction(deps, request, by);
       const found = (await otherGateways()).find(({ name }) => name === gateway);
       if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
-      const text = await actThere(found.node, request, by);
+      const response = await actThere(found.node, request, by);
       const silent = `${gateway} has not answered. It may have obeyed all the same: look at its state, or use its own page.`;
-      const problem = text === null ? silent : text.refused;
+      const problem = response === null ? silent : response.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
     },
     /** To another gateway's question; null: it is about something else. */

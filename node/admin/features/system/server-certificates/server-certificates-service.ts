@@ -3,7 +3,7 @@ import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate 
 import { isIP } from 'node:net';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { certificatePath, certificatesIn } from '#node/pki/tls/certificate-folder.ts';
@@ -112,11 +112,7 @@ async function orderOf(
 ): Promise<AcmeOrder> {
   const { server, trusted, account, ...options } = request;
   const sealed = (secret: string): Promise<string> =>
-    keys
-      .sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') })
-      .catch((error: Error) => {
-        throw toRefusal(error);
-      });
+    keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') }).catch(throwRefusal);
   const given = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
   if (given?.length === 0)
     throw new AdminRefusal('malformed', 'There is no certificate in the file of the trusted authority.');

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import { canWriteSettings, draftSettings, settingsFileOf } from '#node/platform/config/edit-settings.ts';
 import { valueAt } from '#node/platform/config/load-settings.ts';
@@ -50,9 +50,7 @@ export function settingsService({ settings, ledger }: ServiceDeps, applier: Sett
   return {
     async state(): Promise<SettingsState> {
       const isRestarting = applier.isBusy(); // Before the record, which is written before the end.
-      const stored = await ledger.readStream(settingsStream(settings.node)).catch((error: Error) => {
-        throw toRefusal(error);
-      });
+      const stored = await ledger.readStream(settingsStream(settings.node)).catch(throwRefusal);
       return {
         node: settings.node,
         file: settingsFileOf(settings),

@@ -15,20 +15,21 @@ import {
   metaOf,
   perform,
   type ServiceDeps,
-  toRefusal,
+  throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { TRY_OUT_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
+import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';
-import type { Finding } from './findings.ts';
+import { type Finding, found } from './findings.ts';
 import { internalListener, mailServerConfig } from './mail-server-config.ts';
-import { serverName } from './probe-server.ts';
+import { handOver, type Server, serverName } from './probe-server.ts';
 import { bookOf, domainsOf, EXAMPLE, type Planned, planned, presentAuthority } from './setup-plan.ts';
-import type { SetupPlan, SetupState } from './setup-types.ts';
-import { sendTestMail } from './test-message.ts';
+import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
 
 interface SetupDeps extends ServiceDeps, CheckDeps {
   readonly taking: SettingsApplier;
@@ -68,9 +69,7 @@ async function changeLog(deps: SetupDeps, { plan, draft, book }: Planned, by: Ac
     const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
     const fingerprints = issued.map(({ facts }) => facts.sha256);
     await replaceRoot(deps, caSettingsOf(draft.settings), fingerprints, metaOf(again(by))).catch(
-      (error: Error) => {
-        throw toRefusal(error);
-      },
+      throwRefusal,
     );
     await awaitReadModels(deps);
   }
@@ -83,13 +82,7 @@ export type SetupService = ReturnType<typeof setupService>;
 export function setupService(deps: SetupDeps) {
   const { settings, ledger } = deps;
   const stream = firstRunStream(settings.node);
-  const run = async () =>
-    foldStream(
-      firstRunDecider,
-      await ledger.readStream(stream).catch((error: Error) => {
-        throw toRefusal(error);
-      }),
-    );
+  const run = async () => foldStream(firstRunDecider, await ledger.readStream(stream).catch(throwRefusal));
   return {
     async state(): Promise<SetupState> {
       const { answers, isDeclined } = await run();
@@ -136,4 +129,45 @@ export function setupService(deps: SetupDeps) {
     /** Hands it to the mail server of the sender's domain; in a try-out, to the gateway itself. */
     sendTestMail: sendTestMail.bind(null, deps),
   };
+}
+
+function firstServer(settings: Settings, sender: string): Server | null {
+  if (settings.tryOut) {
+    const listener = internalListener({ ...settings, hostname: '127.0.0.1' });
+    return listener && { ...listener, tls: 'none' };
+  }
+  const row = rowFinder(settings.send.routes)(sender);
+  // The route for all others leads away: the mail would leave past the gateway.
+  return row === null || row.domain === '*' || row.host.startsWith('mx:') ? null : row;
+}
+
+/** The test mail of the first run: it takes the way of all mail, so it begins at the own mail server. */
+async function sendTestMail(
+  { settings, models }: ServiceDeps,
+  input: { readonly sender: string; readonly recipient: string },
+): Promise<SentTestMail> {
+  const [sender, recipient] = [addressOf(input.sender), addressOf(input.recipient)];
+  if (models.people.domainOf(sender) === null || models.people.domainOf(recipient) !== null)
+    throw new AdminRefusal(
+      'not-allowed',
+      'The sender has to be in one of your mail domains, the recipient outside.',
+    );
+  const sinceMs = Date.now();
+  const lines = [
+    `From: <${sender}>`,
+    `To: <${recipient}>`,
+    'Subject: Test of the mail gateway',
+    `Date: ${new Date(sinceMs).toUTCString().replace('GMT', '+0000')}`,
+    `Message-ID: <${randomUUID()}@${settings.hostname}>`,
+    'MIME-Version: 1.0',
+    'Content-Type: text/plain; charset=us-ascii',
+    '',
+    'This mail tests a new mail gateway. Nothing is to be done.',
+  ];
+  const server = firstServer(settings, sender);
+  if (!server) return { sinceMs, finding: found('send-yourself', sender, 'no route names it') };
+  const refusal = await handOver(server, settings, { sender, recipient, lines });
+  const finding =
+    refusal === null ? found('handed-over', serverName(server)) : found('send-yourself', sender, refusal);
+  return { sinceMs, finding };
 }

@@ -6,7 +6,7 @@ import type { DrainMode, Upgrade, UpgradeStep } from '#domain/cluster/upgrade.ts
 import { turnOf, UPGRADE_STREAM, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { perform, refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import {
   commonOffers,
   drainModeOf,
@@ -130,10 +130,7 @@ async function record(deps: UpgradeDeps, command: UpgradeCommand, by: Actor): Pr
   await perform(deps, upgradeDecider, UPGRADE_STREAM, command, by);
 }
 
-const query = <T>(doing: Promise<T>): Promise<T> =>
-  doing.catch((error: Error) => {
-    throw toRefusal(error);
-  });
+const mapErrors = <T>(doing: Promise<T>): Promise<T> => doing.catch(throwRefusal);
 
 export type UpgradeService = ReturnType<typeof upgradeService>;
 
@@ -155,7 +152,7 @@ function upgradeService(
 
   return {
     async status(): Promise<UpgradeStatus> {
-      const { members } = await query(cluster.view());
+      const { members } = await mapErrors(cluster.view());
       const { last } = models.upgrade;
       const gateways = members.flatMap(({ name, role, version }) =>
         role === 'witness' ? [] : [{ name, version }],
@@ -164,12 +161,12 @@ function upgradeService(
         gateways,
         leftOut: last?.state === 'complete' ? leftOut(gateways, last.version) : [],
         witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
-        upgrade: last && (await query(rowOf(last))),
+        upgrade: last && (await mapErrors(rowOf(last))),
       };
     },
     /** Asks every gateway, and changes nothing. */
     plan: async ({ version, withoutDrain }: { version?: string | undefined; withoutDrain: boolean }) =>
-      planOf(await query(survey()), version, withoutDrain),
+      planOf(await mapErrors(survey()), version, withoutDrain),
     /** Records that it is wanted; the gateways do the steps. Rejects with the obstacles of its plan. */
     async begin(
       { version, withoutDrain, minutes }: { version: string; withoutDrain: boolean; minutes: number },
@@ -178,17 +175,17 @@ function upgradeService(
       const { last } = models.upgrade;
       if (last?.state === 'running' && last.version === version) return;
       if (turnOf(last) !== null) throw refusal('another-upgrade');
-      const found = await query(survey());
+      const found = await mapErrors(survey());
       const { obstacles } = planOf(found, version, withoutDrain);
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', `The upgrade cannot begin: ${obstacles.join('; ')}.`);
       const gateways = upgradeOrder(found, version).map(({ node, name }) => ({ node, name }));
-      const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 };
+      const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // legacy name
       await record(deps, { type: 'BeginUpgrade', ...request, at: by.atMs }, by);
     },
     /** After a fault: the gateway at which it has stopped tries again. */
     async goOn({ withoutDrain }: { withoutDrain: boolean }, by: Actor) {
-      const members = (await query(cluster.view())).members.map(({ node }) => node);
+      const members = (await mapErrors(cluster.view())).members.map(({ node }) => node);
       await record(deps, { type: 'ResumeUpgrade', members, withoutDrain, at: by.atMs }, by);
     },
     /** What is installed stays, and an installation that runs is finished. A gateway that it has drained accepts mail again. */
@@ -197,7 +194,7 @@ function upgradeService(
       // A gateway ends its drain itself. One that is down cannot, and meanwhile no other one could be drained.
       const { departure } = models.gateways;
       if (departure)
-        await query(endHandOver(deps, departure.node, { ...by, requestId: `${by.requestId}/stay` }));
+        await mapErrors(endHandOver(deps, departure.node, { ...by, requestId: `${by.requestId}/stay` }));
     },
   };
 }

@@ -4,7 +4,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { DirectoryRow, SyncPreview } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';
 import { conditionAfter } from './publishing.ts';
@@ -35,9 +35,7 @@ export function directoriesService(deps: Deps) {
     const token =
       password === ''
         ? knownPassword(settings)
-        : await keys.sealToken({ purpose: 'server-password', data }).catch((error: Error) => {
-            throw toRefusal(error);
-          });
+        : await keys.sealToken({ purpose: 'server-password', data }).catch(throwRefusal);
     return { ...settings, user: { dn, password: token } };
   }
 

@@ -1,6 +1,8 @@
 /** What a directory, as it was read, would change: the lists that rules ask, and who has a seat. Changes nothing. */
 
+import { addressKey } from '#domain/formats/address/address.ts';
 import { groupsAsked } from '#domain/policy/groups-asked.ts';
+import { commonName } from '#domain/users/cell-values.ts';
 import {
   type Directory,
   type DirectorySettings,
@@ -8,21 +10,48 @@ import {
   type HaltReason,
 } from '#domain/users/directories.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
+import { withGroupsAbove } from '#domain/users/nested-groups.ts';
 import type { Some } from '#node/admin/features/users/directory/directory-types.ts';
 import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
 import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
 import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
+import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
+import type { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { entriesByName, withIds } from './accounts.ts';
+import { accountOf, type EntriesByName, entriesByName, entriesOf, withIds } from './accounts.ts';
 import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-types.ts';
-import { withGroupsOfFormerAddresses } from './former-addresses.ts';
-import { lostGroups } from './lost-groups.ts';
-import { membershipOf } from './membership.ts';
 import { type ClientCertificatesPlan, planClientCertificates } from './plan-client-certificates.ts';
 import { planSeats, type SeatsPlan } from './plan-seats.ts';
 import { type PublishingPlan, planPublishing } from './publishing.ts';
 import type { FoundEntries } from './read-entries.ts';
+
+interface Sources {
+  /** Groups with seats that nobody is in afterwards. */
+  readonly empty: readonly string[];
+  readonly found: readonly DirectoryEntry[];
+  /** Keys of the people before, and of the groups of each. */
+  readonly people: readonly string[];
+  readonly before: (key: string) => ReadonlySet<string>;
+  /** People who lose their seats by a file of groups: what it had before its last import is not known. */
+  readonly unfiled: number;
+}
+
+/** Groups with seats that are not found any more. However small: their people have not left, the group has another name or place. Pure. */
+function lostGroups({ empty, found, people, before, unfiled }: Sources): HaltReason[] {
+  return empty.map(entryKey).flatMap((name): HaltReason[] => {
+    const named = found.filter(({ dn }) => entryKey(commonName(dn)) === name);
+    // Its last member has left. One with strangers in it may be a namesake.
+    if (named.length > 0 && named.every(hasNoMember)) return [];
+    const had = people.filter((key) => before(key).has(name)).length || unfiled;
+    return had === 0 ? [] : [{ what: 'group', name, before: had, after: 0 }];
+  });
+}
+
+/** A `groupOfNames` must have one: the empty name stands in for it. */
+const hasNoMember = ({
+  attributes: { member = [], uniquemember = [], memberuid = [] },
+}: DirectoryEntry): boolean => [...member, ...uniquemember, ...memberuid].every(({ length }) => length === 0);
 
 const FIRST = 20; // Enough to see what it is about.
 const FEW = 2; // Two people may leave a small company, or a small group, on one day.
@@ -169,7 +198,7 @@ function emptier(
   before: (key: string) => ReadonlySet<string>,
   after: (key: string) => ReadonlySet<string>,
 ): HaltReason[] {
-  const request = [...policy.allInForce()].map(({ book }) => groupsAsked(book));
+  const referenced = [...policy.allInForce()].map(({ book }) => groupsAsked(book));
   const seated = new Set(settings.seats?.groups.map(entryKey));
   const sizes = new Map<string, { before: number; lost: number }>();
   for (const key of people.keys()) {
@@ -183,7 +212,7 @@ function emptier(
   }
   return [...sizes].flatMap(([name, size]): HaltReason[] => {
     if (!isMany(size.lost, size.before, settings)) return [];
-    if (!seated.has(name) && !request.some((isAsked) => isAsked(name))) return [];
+    if (!seated.has(name) && !referenced.some((isAsked) => isAsked(name))) return [];
     return [{ what: 'group', name, before: size.before, after: size.before - size.lost }];
   });
 }
@@ -230,4 +259,66 @@ function certificatesPreview({
   const addresses = (hasSome: boolean): string[] =>
     changes.flatMap(({ address, certificates }) => (certificates.length > 0 === hasSome ? [address] : []));
   return { size, taken: some(addresses(true)), gone: some(addresses(false)), passedOver: some(passedOver) };
+}
+
+/**
+ * People, with the groups that the file has for an address that nobody has any more, and at which their account has or had its seat.
+ * They go into the list, so that rules find them, too: with the seat alone, the mail would leave without what the groups ask for.
+ */
+function withGroupsOfFormerAddresses(
+  models: Pick<ReadModels, 'directory' | 'people'>,
+  { name, groupsList }: DirectorySettings,
+  people: readonly ListEntry[],
+  accounts: EntriesByName,
+): readonly ListEntry[] {
+  const file = models.directory.list(groupsList);
+  if (file === null || file.directory !== null) return people;
+  const inUse = new Set(people.flatMap((person) => [person.name, ...person.also]).map(entryKey));
+  const byAccount = new Map<string, readonly string[]>();
+  for (const [address, { groups }] of file.entries) {
+    if (inUse.has(address) || !address.includes('@')) continue;
+    const state = models.people.stateOf(addressKey(address));
+    const seat = state.status === 'removed' ? state.retired : state;
+    const link = seat && 'link' in seat ? seat.link : null;
+    if (link?.directory === directoryKey(name))
+      byAccount.set(link.id, [...(byAccount.get(link.id) ?? []), ...groups]);
+  }
+  if (byAccount.size === 0) return people;
+  return people.map((person) => {
+    const more = entriesOf(person, accounts).flatMap((entry) => byAccount.get(accountOf(entry).id) ?? []);
+    if (more.length === 0) return person;
+    const groups = new Map([...more, ...person.groups].map((group) => [entryKey(group), group]));
+    return { ...person, groups: [...groups.values()] };
+  });
+}
+
+/** Who is in which group, by way of other groups, too: each group is followed upwards once, however many are in it. Pure. */
+
+/** Keys of all groups of an entry of `people`; `groups`: members, with the groups that they are in. */
+function membershipOf(
+  people: Entries,
+  groups: Entries,
+  lists: Pick<DirectoryProjection, 'personOf'>,
+): (key: string) => ReadonlySet<string> {
+  const above = new Map<string, readonly string[]>();
+  const aboveOf = (group: string): readonly string[] => {
+    const key = entryKey(group);
+    const known = above.get(key);
+    if (known) return known;
+    const found = withGroupsAbove([group], (item) => groups.get(item)?.groups ?? []).map(entryKey);
+    above.set(key, found);
+    return found;
+  };
+  return (key) => {
+    const person = people.get(key);
+    // As for rules: a file may name the person by an address that is not the main one any more.
+    const others = (person?.also ?? [])
+      .map(entryKey)
+      .filter((item) => item.includes('@') && groups.has(item) && lists.personOf(item) === key);
+    const own = [
+      ...(person?.groups ?? []),
+      ...[key, ...others].flatMap((item) => groups.get(item)?.groups ?? []),
+    ];
+    return new Set(own.flatMap(aboveOf));
+  };
 }

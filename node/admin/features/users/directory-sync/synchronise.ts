@@ -4,6 +4,12 @@
  * Without an operator's word nothing happens the first time, or when more would vanish than operators have allowed.
  */
 
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import {
+  clientCertificatesDecider,
+  clientCertificatesStream,
+  HOLDERS_MAX,
+} from '#domain/users/client-certificates.ts';
 import {
   DIRECTORIES_STREAM,
   type DirectoriesCommand,
@@ -23,15 +29,16 @@ import {
   perform,
   refusal,
   type ServiceDeps,
-  toRefusal,
+  throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
-import { appendWithRetry, draftOf } from '#node/storage/ledger/execute.ts';
+import { appendWithRetry, type CommandMeta, draftOf } from '#node/storage/ledger/execute.ts';
 import type { SyncPreview } from './directories-types.ts';
+import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
 import { planSync, type SyncPlan } from './plan-sync.ts';
 import { type PublishingDeps, publish } from './publishing.ts';
 import { readEntries } from './read-entries.ts';
-import { recordClientCertificates } from './record-client-certificates.ts';
+import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
 import { recordSeats } from './record-seats.ts';
 
 export type SyncDeps = PublishingDeps & { readonly nowMs: () => number };
@@ -47,9 +54,7 @@ export async function planned(
   const { directories } = deps.models;
   const directory = directories.named(name);
   if (directory === null) throw refusal('no-such-directory');
-  const found = await readEntries(deps, directory.settings).catch((error: Error) => {
-    throw toRefusal(error);
-  });
+  const found = await readEntries(deps, directory.settings).catch(throwRefusal);
   if (found.kind !== 'ok') return { failure: found };
   await awaitReadModels(deps);
   return planSync(deps.models, directories.named(name) ?? directory, found, deps.nowMs());
@@ -71,20 +76,17 @@ export async function synchronise(
   const listed = new Set(
     certificates.changes.map(({ address }) => address).filter((item) => people.before.has(item)),
   );
-  const failed = (error: Error): never => {
-    throw toRefusal(error);
-  };
   const recordHolders = (areListed: boolean): Promise<void> => {
     const changes = certificates.changes.filter(({ address }) => listed.has(address) === areListed);
     const meta = { ...metaOf(by), requestId: `${by.requestId}|${areListed ? 'listed' : 'new'}` };
     const unknown = areListed ? [] : certificates.unknown;
-    return recordClientCertificates(deps, directory, { unknown, changes }, meta).catch(failed);
+    return recordClientCertificates(deps, directory, { unknown, changes }, meta).catch(throwRefusal);
   };
   // Certificates are at a new main address before the list leads there: no mail finds the person without them.
   await recordHolders(false);
   for (const list of groups ? [people, groups] : [people]) await importList(deps, directory, list, by);
   await recordHolders(true);
-  if (seats) await recordSeats(deps, directory, seats.changes, metaOf(by)).catch(failed);
+  if (seats) await recordSeats(deps, directory, seats.changes, metaOf(by)).catch(throwRefusal);
   return {
     kind: 'done',
     preview: { ...preview, published: publishing && (await publish(deps, publishing, by)) },
@@ -120,9 +122,7 @@ async function importList(
     if (decision.kind === 'refused') throw refusal(decision.refusal);
     const meta = { ...metaOf(by), requestId: `${by.requestId}|${kind}|${from}` };
     const drafts = decision.events.map((event, n) => draftOf(peopleListDecider, stream, event, meta, n));
-    await appendWithRetry(deps.ledger, drafts, { stream, version }).catch((error: Error) => {
-      throw toRefusal(error);
-    });
+    await appendWithRetry(deps.ledger, drafts, { stream, version }).catch(throwRefusal);
     state = decision.events.reduce(peopleListDecider.evolve, state);
     version = state.version;
   }
@@ -167,3 +167,39 @@ const haltWords = (halts: readonly HaltReason[]): string =>
       what === 'rule' ? `nobody would meet the rule ${name}` : `${what} ${name}: ${before} → ${after}`,
     )
     .join('; ');
+
+/** Records certificates that a directory has for our people: first those that are new, then whose they are. */
+async function recordClientCertificates(
+  deps: BatchDeps,
+  directory: string,
+  { unknown, changes }: Pick<ClientCertificatesPlan, 'unknown' | 'changes'>,
+  meta: CommandMeta,
+): Promise<void> {
+  const { certificates, directories } = deps.models;
+  const at = meta.atMs;
+  const metaFor = (what: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|${what}` });
+  await recordInBatches(deps, unknown, metaFor('certificates'), (facts, own, first) => {
+    const keyKnownFor = certificates.addressesOfKey(facts.publicKeySha256);
+    const decision = certificateDecider.decide(
+      { type: 'ImportCertificate', ...facts, origin: 'directory', keyKnownFor, at },
+      certificates.get(facts.sha256) ?? certificateDecider.zero,
+    );
+    if (decision.kind === 'refused') return []; // Somebody was quicker: the next reading sees it.
+    const stream = certificateStream(facts.sha256);
+    return decision.events.map((event, n) => draftOf(certificateDecider, stream, event, own, first + n));
+  });
+  const some = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, n) =>
+    changes.slice(n * HOLDERS_MAX, (n + 1) * HOLDERS_MAX),
+  );
+  await recordInBatches(deps, some, metaFor('holders'), (holders, own, first) => {
+    const decision = clientCertificatesDecider.decide(
+      { type: 'RecordClientCertificates', holders, at },
+      null,
+    );
+    if (decision.kind === 'refused' || directories.named(directory) === null) return [];
+    const stream = clientCertificatesStream(directory);
+    return decision.events.map((event, n) =>
+      draftOf(clientCertificatesDecider, stream, event, own, first + n),
+    );
+  });
+}

@@ -1,20 +1,26 @@
 /** Erasure for the management: what has to be true before it begins, its proof, and the end of one that broke off. */
 
-import { AdminRefusal, type Actor } from '#node/admin/server/api/admin-request.ts';
-import { addressKey } from '#domain/formats/address/address.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
-import { awaitReadModels, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { countsOf, hasErasableData, type Erasable, type ErasedKind, type Remaining } from '#domain/users/erasure/erasure.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
-import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
-import { executeErasure, type EraseDeps } from './erase.ts';
-import { findPersonalData } from './find-personal-data.ts';
-import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import { randomUUID } from 'node:crypto';
-import { type Consequence } from '#domain/users/erasure/statement.ts';
-import { type ErasureRecord } from '#projections/erasures.ts';
-import { type QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import {
+  countsOf,
+  type Erasable,
+  type ErasedKind,
+  hasErasableData,
+  type Remaining,
+} from '#domain/users/erasure/erasure.ts';
+import type { Consequence } from '#domain/users/erasure/statement.ts';
+import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ErasureRecord } from '#projections/erasures.ts';
+import { type EraseDeps, executeErasure } from './erase.ts';
+import { findPersonalData } from './find-personal-data.ts';
 
 export interface ErasurePreview {
   /** Canonical, in lower case. */
@@ -45,23 +51,21 @@ interface ErasureDeps extends EraseDeps {
   readonly queue: Pick<QueueService, 'heldEverywhere' | 'queuedEverywhere'>;
 }
 
-const fail = (error: Error): never => {
-  throw toRefusal(error);
-};
-
 export type ErasureService = ReturnType<typeof erasureService>;
 
 export function erasureService(deps: ErasureDeps) {
   const { erasures } = deps.models;
   return {
     preview: ({ address }: { address: string }): Promise<ErasurePreview> =>
-      previewOf(deps, address).catch(fail),
+      previewOf(deps, address).catch(throwRefusal),
     /** `confirm`: the address once more. Refused while mail waits, unless `despiteWaiting`. */
     async erase(
       request: { address: string; confirm: string; despiteWaiting: boolean },
       by: Actor,
     ): Promise<ErasureRow> {
-      const { address, isPossible, waiting, remains } = await previewOf(deps, request.address).catch(fail);
+      const { address, isPossible, waiting, remains } = await previewOf(deps, request.address).catch(
+        throwRefusal,
+      );
       if (addressKey(request.confirm) !== address)
         throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
       if (!isPossible)
@@ -69,7 +73,7 @@ export function erasureService(deps: ErasureDeps) {
       if (!request.despiteWaiting) refuseWaiting(waiting);
       const known = remains.filter(({ kind }) => kind === 'waiting-mail');
       await withApproval(deps, { act: 'erase-person', about: { address } }, by, () =>
-        executeErasure(deps, address, known, by).catch(fail),
+        executeErasure(deps, address, known, by).catch(throwRefusal),
       );
       return rowOf(erasures.lastOf(address)!);
     },
@@ -85,7 +89,7 @@ export function erasureService(deps: ErasureDeps) {
       const ended = erasures.all().filter((item) => item.address === address && item.underWay === null);
       const found = ended.findLast((item) => position === null || String(item.position) === position);
       if (!found) throw new AdminRefusal('unknown', 'No erasure of this address has ended.');
-      return erasureProof(deps.ledger, found.position).catch(fail);
+      return erasureProof(deps.ledger, found.position).catch(throwRefusal);
     },
   };
 }

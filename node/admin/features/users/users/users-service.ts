@@ -6,10 +6,97 @@ import { personDecider, personStream } from '#domain/users/person.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { knownOrganisation } from '#node/admin/server/api/known-organisation.ts';
-import { matches, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { enrollList } from './enroll-list.ts';
+import {
+  awaitReadModels,
+  matches,
+  metaOf,
+  paginate,
+  perform,
+  refusal,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
 import { addressOf, domainOf } from './parse-address.ts';
-import type { MailDomainRow, MailLanguage, PersonRow } from './users-types.ts';
+import { type ListedUser, parseUserList } from './user-list.ts';
+
+export interface PersonRow {
+  readonly address: string;
+  readonly name: string;
+  readonly enrolled: boolean;
+  /** 1: has such keys. Revoked and ended ones count, too: the next mail brings others. */
+  readonly smime: number;
+  readonly openpgp: number;
+  readonly sinceMs: number;
+}
+
+export type MailLanguage = 'en' | 'de' | 'nl' | 'fr';
+
+export interface MailDomainRow {
+  readonly domain: string;
+  readonly organisation?: string;
+  /** Of the status and the reports that its people get. */
+  readonly language: MailLanguage;
+  /** How recipients in it are judged before a mail from outside is taken. */
+  readonly recipientCheck: RecipientCheck;
+  /** Whether the key server gives the keys of its people to strangers; null: this gateway has none. */
+  readonly published: boolean | null;
+  readonly people: number;
+  readonly sinceMs: number;
+}
+
+/** What became of one line of a list. */
+export interface EnrolledEntry {
+  readonly address: string;
+  readonly outcome: 'enrolled' | 'already-known' | 'refused';
+  /** Why it was refused. */
+  readonly note: string;
+}
+
+// ── Policy ──────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+const PEOPLE_MAX = 10_000; // In one request: some seconds.
+const AT_ONCE = 50; // They share the writes to the disk.
+const NAME_CHARS_MAX = 200;
+
+/** Gives everybody in a list a seat; each line has its own result. */
+async function enrollList(deps: ServiceDeps, bytes: Uint8Array, by: Actor): Promise<EnrolledEntry[]> {
+  const people = parseUserList(bytes);
+  if (people.length > PEOPLE_MAX)
+    throw new AdminRefusal(
+      'malformed',
+      `${people.length} people: more than ${PEOPLE_MAX}, use several files.`,
+    );
+  const entries: EnrolledEntry[] = [];
+  try {
+    for (let at = 0; at < people.length; at += AT_ONCE) {
+      const some = people.slice(at, at + AT_ONCE).map((person) => enroll(deps, person, by));
+      entries.push(...(await Promise.all(some)));
+    }
+    await awaitReadModels(deps);
+    return entries;
+  } catch (error) {
+    throw toRefusal(error as Error);
+  }
+}
+
+async function enroll(deps: ServiceDeps, person: ListedUser, by: Actor): Promise<EnrolledEntry> {
+  try {
+    const address = addressOf(person.address);
+    const domain = deps.models.people.domainOf(address);
+    if (!domain) throw new AdminRefusal('not-allowed', 'This address is in none of our mail domains.');
+    const name = person.name.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ').slice(0, NAME_CHARS_MAX);
+    const { language } = domain.settings;
+    const command = { type: 'EnrolPerson' as const, address, name, language, at: by.atMs };
+    const meta = { ...metaOf(by), requestId: `${by.requestId}|${address}` };
+    const done = await execute(deps.ledger, personDecider, personStream(address), command, meta);
+    if (done.kind === 'refused') throw refusal(done.refusal);
+    return { address, outcome: done.events.length > 0 ? 'enrolled' : 'already-known', note: '' };
+  } catch (error) {
+    if (!(error instanceof AdminRefusal)) throw error;
+    return { address: person.address, outcome: 'refused', note: error.message };
+  }
+}
 
 export type UsersService = ReturnType<typeof usersService>;
 

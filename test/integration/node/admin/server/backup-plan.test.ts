@@ -18,7 +18,7 @@ import { backupAlarms } from '#node/admin/features/system/backup/backup-alarms.t
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { type BackupService, backupService } from '#node/admin/features/system/backup/backup-service.ts';
 import type { BackupPlanChange } from '#node/admin/features/system/backup/backup-types.ts';
-import { removeExpired } from '#node/admin/features/system/backup/remove-expired.ts';
+import { removeExpired } from '#node/admin/features/system/backup/make-backup.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { NO_S3_SERVER, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';

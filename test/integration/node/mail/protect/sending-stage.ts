@@ -18,7 +18,7 @@ import { readRuleBook } from '#domain/policy/rule-book.ts';
 import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
 import { type Delegation, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
-import { offlineKeySearch } from '#node/admin/features/policy/rules/offline-key-search.ts';
+import { offlineKeySearch } from '#node/admin/features/policy/rules/dry-run-lookups.ts';
 import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';

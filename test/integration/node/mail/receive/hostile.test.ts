@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { recentRejections } from '#node/admin/features/mail/connection-rules/receive-journal.ts';
+import { recentRejections } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
   type RunningReceive,

@@ -1,11 +1,11 @@
 /** Our own authorities in memory, for the tests of the management itself. */
 
-import type { AuthoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import type {
+  AuthoritiesService,
   AuthorityRow,
   UndecidedAuthority,
   WaitingRequest,
-} from '#node/admin/features/pki/authorities/authorities-types.ts';
+} from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 
 const DAY = 86_400_000;

@@ -1,7 +1,10 @@
 /** Decisions of before, as the pages show them: one that was made again, and a draft that changes some. */
 import { describeReasons, methodName, reason } from '#domain/policy/reasons.ts';
-import type { DecisionsService } from '#node/admin/features/policy/decisions/decisions-service.ts';
-import type { DraftComparison, Replay } from '#node/admin/features/policy/decisions/decisions-types.ts';
+import type {
+  DecisionsService,
+  DraftComparison,
+  Replay,
+} from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { MAIL_ID } from './trace-fixture.ts';
 
 const AT_MS = Date.UTC(2026, 10, 23, 9, 0);

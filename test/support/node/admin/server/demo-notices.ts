@@ -4,8 +4,7 @@ import {
   type NoticeTemplate,
   noticeProblems,
 } from '#domain/partners/notices/notice-template.ts';
-import { noticePreview } from '#node/admin/features/policy/notices/notice-preview.ts';
-import type { NoticesService } from '#node/admin/features/policy/notices/notices-service.ts';
+import { type NoticesService, noticePreview } from '#node/admin/features/policy/notices/notices-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export function demoNotices(nowMs: number, done: (name: string, by: Actor) => void): NoticesService {

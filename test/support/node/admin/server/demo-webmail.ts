@@ -1,7 +1,9 @@
 /** Webmail servers, accounts and policy in memory, for the tests of the management. */
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
-import type { WebmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
-import type { WebmailServerRow } from '#node/admin/features/partners/webmail/webmail-types.ts';
+import type {
+  WebmailServerRow,
+  WebmailService,
+} from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
 

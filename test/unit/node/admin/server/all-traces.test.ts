@@ -8,7 +8,7 @@ import {
   type GatewayResponse,
   type QueryGateways,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { listMessages } from '#node/admin/features/mail/messages/message-list.ts';
+import { listMessages } from '#node/admin/features/mail/messages/messages-router.ts';
 import type { MailState } from '#node/admin/features/mail/messages/trace-model.ts';
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import type { TraceResponseSource } from '#node/admin/features/mail/messages/trace-query.ts';

@@ -1,7 +1,7 @@
 /** What several gateways found when they tried a draft, as one answer. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { mergeTrials } from '#node/admin/features/policy/decisions/merge-trials.ts';
+import { mergeTrials } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import type { Change } from '#node/admin/features/policy/records/changed-decision.ts';
 import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { streamDisplayName } from '#node/admin/features/audit/log/stream-name.ts';
+import { streamDisplayName } from '#node/admin/features/audit/log/audit-service.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 it("an event about a partner's OpenPGP key names the partner", () => {

@@ -1,7 +1,7 @@
 /** A table of passwords as people keep it: whose password belongs to which file. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { passwordTable } from '#node/admin/features/pki/imports/job-tables.ts';
+import { passwordTable } from '#node/admin/features/pki/imports/imports-service.ts';
 
 const asked = (text: string, file: string): string[] => passwordTable(Buffer.from(text))(file);
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ENTRY_NAMES, entriesOf, KEEPERS } from '#node/admin/features/system/settings/settings-entries.ts';
 import { type Finding, found } from '#node/admin/features/system/setup/findings.ts';
-import { settingsFromAnswers } from '#node/admin/features/system/setup/settings-from-answers.ts';
+import { settingsFromAnswers } from '#node/admin/features/system/setup/setup-plan.ts';
 import { adminTexts } from '../../../../support/admin-texts.ts';
 
 const texts = adminTexts('en');

@@ -1,7 +1,7 @@
 /** Keys are not chosen for a token that could not use them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { missingCapability } from '#node/admin/features/pki/hsm-keys/token-capabilities.ts';
+import { missingCapability } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 
 const lacks = [{ use: 'rsa-decrypt', mechanism: 'CKM_RSA_X_509 (decrypt)' }] as const;
 const all = { authorities: true, signing: true, decryption: true, dkim: true };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailboxMark } from '#node/admin/features/mail/messages/trace-model.ts';
-import { messageStatistics } from '#node/admin/features/partners/webmail/message-statistics.ts';
+import { messageStatistics } from '#node/admin/features/partners/webmail/webmail-service.ts';
 
 const HOUR = 3_600_000;
 const NOW = Date.UTC(2026, 11, 20);

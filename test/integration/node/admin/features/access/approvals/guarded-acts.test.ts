@@ -9,10 +9,13 @@ import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
 import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { guardedRelease } from '#node/admin/features/mail/queue/guarded-release.ts';
+import { guardedRelease } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
-import { type PolicyService, policyService } from '#node/admin/features/policy/rules/policy-service.ts';
-import { publishDue } from '#node/admin/features/policy/rules/publish-when-due.ts';
+import {
+  type PolicyService,
+  policyService,
+  publishDue,
+} from '#node/admin/features/policy/rules/policy-service.ts';
 import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';

@@ -1,7 +1,7 @@
 /** Message files as operators have them: what they say, and what is refused in words. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readMessageFile } from '#node/admin/features/policy/rules/read-message-file.ts';
+import { readMessageFile } from '#node/admin/features/policy/rules/dry-run-message.ts';
 
 const read = (text: string) => {
   const file = readMessageFile(Buffer.from(text));

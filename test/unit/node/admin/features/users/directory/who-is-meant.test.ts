@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { namesIn } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
-import { directoryWith } from '#node/admin/features/users/directory/import-outcome.ts';
+import { directoryWith } from '#node/admin/features/users/directory/plan-import.ts';
 import { readList, readRows } from '#node/admin/features/users/directory/read-list.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
