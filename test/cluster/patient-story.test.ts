@@ -115,7 +115,7 @@ describe('a patient', () => {
     await until(
       async () => {
         await page.locator('form#reply button[type=submit]').click();
-        const sent = page.getByRole('heading', { name: 'Your answer is on its way' });
+        const sent = page.getByRole('heading', { name: 'Your reply is on its way' });
         return sent.waitFor({ timeout: 20_000 }).then(
           () => true,
           () => false,

@@ -129,7 +129,7 @@ describe('a gateway that cannot reach the log', () => {
     const held = await succeeds(cli(standby.settingsFile, 'queue', 'held'));
     assert.match(held.out, /fresh@partner\.example.*waits: no new password can be made/);
     const notice = await stage.noticeAbout(waiting);
-    assert.match(textOf(notice), /as soon as there is a password\. You need not do anything/);
+    assert.match(textOf(notice), /as soon as a password is available\. You do not need to do anything/);
     assert.ok(!standby.delivered.some(({ text }) => text.includes('multipart/report')), 'no bounce');
   });
 
@@ -150,7 +150,7 @@ describe('a gateway that cannot reach the log', () => {
   it('refuses a sign-in, which has to be counted first, and another password, with a sentence', async () => {
     const signIn = await visitor.signIn(known.link(standbyPortal), known.password);
     assert.equal(signIn.status, 503);
-    assert.match(await signIn.text(), /try again in a few minutes\. Nothing is lost/);
+    assert.match(await signIn.text(), /try again in a few minutes\. Nothing has been lost/);
     const page = await (await fetch(`${standbyPortal}/password`, { headers: { cookie } })).text();
     const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? assert.fail(page);
     const password = 'Seven green boats 42';

@@ -16,14 +16,14 @@ import {
 export const PDF_POLICY_STREAM = 'pdf/policy';
 
 /** In braces in a subject. */
-export const commandWord = z.string().regex(/^[a-z][a-z0-9-]{1,30}$/, 'a word in lower case');
+export const commandWord = z.string().regex(/^[a-z][a-z0-9-]{1,30}$/, 'a lower-case word');
 /** In clear only to this machine. */
 const webAddress = z
   .string()
   .max(500)
   .regex(
     /^(?:https:\/\/[^\s/?#@]+|http:\/\/(?:127\.0\.0\.1|\[::1\]|localhost)(?::\d+)?)(?:\/[^\s?#]*)?$/,
-    'an https address without a query',
+    'an HTTPS URL without a query string',
   );
 
 export const pdfPolicySchema = z.strictObject({

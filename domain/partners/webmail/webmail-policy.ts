@@ -15,7 +15,7 @@ export const webmailPolicySchema = z.strictObject({
     .max(500)
     .regex(
       /^(?:https:\/\/[^\s/?#@]+|http:\/\/(?:127\.0\.0\.1|localhost)(?::\d{1,5})?)(?:\/[^\s?#]*)?$/,
-      'an https address without a query',
+      'an HTTPS URL without a query string',
     )
     .nullable()
     .default(null),

@@ -7,7 +7,7 @@ export const KEY_AGE_MAX_S = 3600;
 
 /** The same words for whatever is not there. */
 export function sendNotFound(reply: FastifyReply): FastifyReply {
-  return sendText(reply, 404, 'There is no such thing here.\n');
+  return sendText(reply, 404, 'Not found.\n');
 }
 
 export function sendText(reply: FastifyReply, status: number, text: string): FastifyReply {
@@ -23,10 +23,10 @@ export function sendLookupFailure(
       return sendNotFound(reply);
     case 'too-many':
       reply.header('retry-after', Math.ceil(found.waitMs / 1000));
-      return sendText(reply, 429, 'Too many questions from your address. Please ask again later.\n');
+      return sendText(reply, 429, 'Too many requests from your address. Please try again later.\n');
     case 'unavailable':
       reply.header('retry-after', 60);
-      return sendText(reply, 503, 'Not available at the moment. Please ask again in a minute.\n');
+      return sendText(reply, 503, 'Temporarily unavailable. Please try again in a minute.\n');
   }
 }
 

@@ -31,7 +31,7 @@ export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): voi
     allowCrossOrigin(reply);
     // §3.1.2: what a server does not know it answers with 501.
     if (op !== 'get' && op !== 'index' && op !== 'vindex')
-      return sendText(reply, 501, 'This server knows get, index and vindex.\n');
+      return sendText(reply, 501, 'Only get, index and vindex are supported.\n');
     if (typeof search !== 'string' || search.length > SEARCH_CHARS_MAX) return sendNotFound(reply);
     const found = await keyOf(request.ip, search.trim());
     if (found.kind !== 'found') return sendLookupFailure(reply, found);
@@ -42,7 +42,11 @@ export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): voi
   });
 
   app.post('/pks/add', (_request, reply) =>
-    sendText(reply, 403, 'This server gives the keys of its own people only. Nobody can add one.\n'),
+    sendText(
+      reply,
+      403,
+      'This server publishes only the keys of its own users and does not accept uploads.\n',
+    ),
   );
 }
 

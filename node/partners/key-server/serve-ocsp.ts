@@ -3,11 +3,11 @@
  * which tells strangers about no others.
  */
 
-import { REQUEST_BYTES_MAX, ocspHeaders, requestInPath } from '#node/pki/revocation/ocsp-http.ts';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { ocspHeaders, REQUEST_BYTES_MAX, requestInPath } from '#node/pki/revocation/ocsp-http.ts';
+import type { OcspReply } from '#node/pki/revocation/ocsp-responder.ts';
+import type { Lookup } from './lookup/rate-limit.ts';
 import { sendLookupFailure, sendText } from './responses.ts';
-import { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { type Lookup } from './lookup/rate-limit.ts';
-import { type OcspReply } from '#node/pki/revocation/ocsp-responder.ts';
 
 const PATH = '/ocsp';
 
@@ -19,7 +19,7 @@ export interface OcspSource {
 
 export function serveOcsp(app: FastifyInstance, { answerOcsp, lookUpStatus }: OcspSource): void {
   async function result(request: FastifyRequest, reply: FastifyReply, query: unknown): Promise<FastifyReply> {
-    if (!(query instanceof Uint8Array)) return sendText(reply, 400, 'This is no OCSP request.\n');
+    if (!(query instanceof Uint8Array)) return sendText(reply, 400, 'Not an OCSP request.\n');
     const found = await lookUpStatus(request.ip, () => answerOcsp(query));
     if (found.kind !== 'found') return sendLookupFailure(reply, found);
     return reply

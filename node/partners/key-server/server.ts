@@ -47,7 +47,7 @@ function httpApp(
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
     if (status >= 500) log.error({ error: error.message, route: request.routeOptions.url }, 'request failed');
-    return sendText(reply, status, status >= 500 ? 'Not available at the moment.\n' : 'bad request\n');
+    return sendText(reply, status, status >= 500 ? 'Temporarily unavailable.\n' : 'bad request\n');
   });
   app.setNotFoundHandler((_request, reply) => sendNotFound(reply));
 

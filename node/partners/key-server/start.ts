@@ -3,38 +3,34 @@
  * or key at a time (lookup/port.ts).
  */
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { directorySearch } from './ldap/search.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import type { OcspReply } from '#node/pki/revocation/ocsp-responder.ts';
+import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { directorySearch } from './ldap/search.ts';
+import { startLdap } from './ldap/start-ldap.ts';
 import { publicKeysClient } from './lookup/client.ts';
 import { rateLimitedLookup } from './lookup/rate-limit.ts';
-import { startLdap } from './ldap/start-ldap.ts';
 import { startServer } from './server.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import { type OcspReply } from '#node/pki/revocation/ocsp-responder.ts';
-import { type ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
-import { type StartProcess } from '#node/platform/runtime/running-process.ts';
 
 const contextOf = (certificate: ServerCertificate): SecureContext =>
   createSecureContext({ ...certificate, minVersion: 'TLSv1.2' });
 
 export const start: StartProcess = async (context) => {
   const { settings, layout, log } = context;
-  if (!settings.publish) throw new Error('there is no `publish` in the settings');
+  if (!settings.publish) throw new Error('the settings have no `publish` section');
   const { address, ldapPort, ldapsPort } = settings.publish;
   const certificate = await listenerCertificate(context, 'publish');
   const keys = publicKeysClient(layout);
-  const lookUp = rateLimitedLookup((error) =>
-    log.warn({ error: error.message }, 'a question was not answered'),
-  );
+  const lookUp = rateLimitedLookup((error) => log.warn({ error: error.message }, 'key lookup failed'));
   const ocsp = ipcClient(layout.ocspSocket, tokenFileOf(layout.ocspSocket));
   const server = await startServer(
     {
       ...{ settings: settings.publish, keys, lookUp, log },
       answerOcsp: (request) => ocsp.call<OcspReply>('answer', { request }),
-      lookUpStatus: rateLimitedLookup((error) =>
-        log.warn({ error: error.message }, 'an OCSP question was not answered'),
-      ),
+      lookUpStatus: rateLimitedLookup((error) => log.warn({ error: error.message }, 'OCSP request failed')),
     },
     certificate.first,
   );

@@ -170,7 +170,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       }
       const { kind } = await backend.signOut({ session: view.session });
       // This browser is signed out in any case; a copy of the cookie elsewhere ends two hours later then.
-      if (kind === 'unavailable') portal.log.warn('a session was ended in the browser only');
+      if (kind === 'unavailable') portal.log.warn('back end unavailable; session ended only in the browser');
       cookies.setSession(reply, view.letter, null);
       return sendPage(reply, 200, outcomePage({ ...frame, here: null }, 'signedOut'));
     });

@@ -13,7 +13,7 @@ import { backendClient } from './backend/client.ts';
 import { startPortalServer } from './server.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  if (!settings.portal) throw new Error('there is no `portal` in the settings');
+  if (!settings.portal) throw new Error('the settings have no `portal` section');
   if (!process.permission) {
     for (const folder of [layout.portalIncoming, layout.portalReady, layout.portalSpare]) {
       mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
@@ -26,7 +26,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     spare: layout.portalSpare,
     publicKey: await spoolPublicKey(layout.spoolPublicKey),
     freeBytesMin: settings.receive.freeBytesMin,
-    onBroken: (error) => log.fatal({ error: error.message }, 'a sync failed: no answer is taken any more'),
+    onBroken: (error) =>
+      log.fatal({ error: error.message }, 'spool sync failed; no longer accepting portal replies'),
   });
   const deps = { settings: settings.portal, hostname: settings.hostname, backend, spool, log };
   const certificate = await listenerCertificate({ settings, layout, log }, 'portal');

@@ -109,7 +109,7 @@ async function record(
   commandFor: (account: WebmailAccount, version: number) => Promise<WebmailAccountCommand | null>,
 ): Promise<WebmailAccount> {
   for (let attempt = 0; ; attempt++) {
-    if (attempt > RETRIES_MAX) throw new Error(`${stream} does not take what was recorded`);
+    if (attempt > RETRIES_MAX) throw new Error(`too many retries appending to ${stream}`);
     const stored = await ledger.readStream(stream);
     const state = foldStream(webmailAccountDecider, stored);
     const own = counts === 'once' ? meta : { ...meta, requestId: `${meta.requestId}|${stored.length}` };

@@ -58,7 +58,7 @@ export async function superviseFrontEnd(
   function open(): Promise<void> {
     const isOpen = Promise.withResolvers<void>();
     const cannotOpen = (fault: object): void =>
-      isOpen.reject(Object.assign(new Error('the port is not open'), fault));
+      isOpen.reject(Object.assign(new Error('cannot open the port'), fault));
     const worker = cluster.fork(env);
     current = worker;
     startedAtMs = performance.now();
@@ -74,12 +74,12 @@ export async function superviseFrontEnd(
     const { begin, session, shared } = calls;
     const counted = { begin: visited(begin), session: visited(session), shared: visited(shared) };
     serveChild(worker.process, { ...calls, ...counted, cannotOpen } as never, (error, method) =>
-      log.error({ method, error: error.message }, 'call of the process for browsers'),
+      log.error({ method, error: error.message }, 'call from the front end failed'),
     );
     worker.once('exit', (code) => {
-      isOpen.reject(new Error('the process for browsers ended before it served'));
+      isOpen.reject(new Error('the front end exited during start-up'));
       if (stopping || worker !== current) return;
-      log.warn({ code }, 'the process for browsers ended, starting it again');
+      log.warn({ code }, 'front end exited; restarting');
       setTimeout(restart, RESTART_DELAY_MS);
     });
     worker.process.on('message', (message) => {
@@ -93,7 +93,7 @@ export async function superviseFrontEnd(
   }
 
   const restart = (): void => {
-    open().catch((error: Error) => log.error({ error: error.message }, 'no page for partners'));
+    open().catch((error: Error) => log.error({ error: error.message }, 'cannot restart the front end'));
   };
 
   function drain(worker: Worker): void {

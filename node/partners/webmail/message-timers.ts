@@ -176,7 +176,7 @@ export function startMessageTimers(
       const nowMs = now();
       if (nowMs !== null) await clock.tick(nowMs);
     },
-    (error) => log.error({ error: error.message }, 'letters whose time has come'),
+    (error) => log.error({ error: error.message }, 'message timers failed'),
   );
 }
 

@@ -53,9 +53,9 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
   const begun = Promise.withResolvers<SessionStart>();
   const served: Record<string, unknown> = { start: () => begun.promise };
   serveChild(child, served as never, (error, method) =>
-    log.error({ method, error: error.message }, 'call of a session'),
+    log.error({ method, error: error.message }, 'call from a session process failed'),
   );
-  child.once('error', (error) => log.error({ error: error.message }, 'no session can be started'));
+  child.once('error', (error) => log.error({ error: error.message }, 'cannot start a session process'));
   child.once('exit', () => {
     for (const folder of [own, written]) rmSync(folder, { recursive: true, force: true });
   });
@@ -78,7 +78,7 @@ function isReady(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       child.kill();
-      reject(new Error('a session did not start in time'));
+      reject(new Error('session process did not start in time'));
     }, READY_MS);
     const end = (): void => {
       clearTimeout(timer);
@@ -92,11 +92,11 @@ function isReady(child: ChildProcess): Promise<void> {
     child.on('message', onMessage);
     child.once('exit', () => {
       end();
-      reject(new Error('a session ended before it began'));
+      reject(new Error('session process exited during start-up'));
     });
     if (child.exitCode !== null || child.signalCode !== null) {
       end();
-      reject(new Error('a session ended before it began'));
+      reject(new Error('session process exited during start-up'));
     }
   });
 }

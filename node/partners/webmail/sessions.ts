@@ -76,9 +76,7 @@ export function startSessions(deps: SessionDeps): Sessions {
     }
   }
   const timer = setInterval(() => {
-    endRevokedSessions().catch((error: Error) =>
-      log.error({ error: error.message }, 'sessions not looked at'),
-    );
+    endRevokedSessions().catch((error: Error) => log.error({ error: error.message }, 'session check failed'));
   }, POLL_MS);
 
   return {
@@ -110,7 +108,7 @@ export function startSessions(deps: SessionDeps): Sessions {
         if (stopping || session.state !== 'open') return;
         calls
           .endSession({ id })
-          .catch((error: Error) => log.error({ error: error.message }, 'end of a session'));
+          .catch((error: Error) => log.error({ error: error.message }, 'cannot record the end of a session'));
       });
       const started = begin(
         {
@@ -130,7 +128,7 @@ export function startSessions(deps: SessionDeps): Sessions {
         await started;
       } catch (error) {
         // A machine with more to do than it can: the partner reads that, and tries again.
-        log.error({ error: (error as Error).message }, 'no session for a sign-in');
+        log.error({ error: (error as Error).message }, 'cannot start a session for a sign-in');
         return { kind: 'busy' };
       }
       return begun;

@@ -35,11 +35,9 @@ export const start: StartProcess = async (given) => {
   const { settings, layout, log } = context;
   const own = settings.webmail;
   if (!own)
-    throw new SettingsError(
-      `${settings.file}: there is no 'webmail' in it. docs/guides/webmail.md shows what to write`,
-    );
+    throw new SettingsError(`${settings.file}: the 'webmail' section is missing. See docs/guides/webmail.md`);
   if (!given.settings.webmail)
-    console.log(`A try-out: for this machine only, http://${own.address}:${own.port}/`);
+    console.log(`Demo mode, reachable from this machine only: http://${own.address}:${own.port}/`);
   const folder = layout.webmail;
   const store = await openedStore(folder, own.freeBytesMin);
   const posts = openOutbox(join(folder, 'posts'));
@@ -108,11 +106,13 @@ export const start: StartProcess = async (given) => {
   if (!pairing.hasOwner) {
     const place = { host: own.linkHost ?? settings.hostname, port: own.linkPort };
     const token = newToken(folder, { ...place, fingerprint: identity.fingerprint }, { nowMs: Date.now() });
-    console.log(`No gateway knows this webmail server yet. Its token, good for a day:\n\n${token}\n`);
     console.log(
-      'Paste it on the admin page: Webmail, Servers, Add a server. Or type: sealgate webmail add NAME TOKEN',
+      `This webmail server is not paired with a gateway yet. Its pairing token is valid for one day:\n\n${token}\n`,
     );
-    console.log('For another token, on this machine: sealgate webmail token');
+    console.log(
+      'Paste it into the admin UI under Webmail > Servers, or run: sealgate webmail add NAME TOKEN',
+    );
+    console.log('To get a new token, run on this machine: sealgate webmail token');
   }
   return {
     async stop() {
@@ -134,8 +134,8 @@ async function openedStore(folder: string, freeBytesMin: number): Promise<Mailbo
   } catch (error) {
     if (!(error instanceof RowsDamaged)) throw error;
     throw new SettingsError(
-      `${join(folder, 'rows')} is damaged: ${error.message}. Move this folder away and start again: the mails are found by ` +
-        'their files, and passwords come back from the other webmail server. Without another one, give the partners new passwords.',
+      `${join(folder, 'rows')} is damaged: ${error.message}. Move this folder aside and restart. Messages are recovered from ` +
+        'their files, and passwords from the other webmail server. If there is no other server, reset the passwords of all accounts.',
     );
   }
 }

@@ -24,8 +24,8 @@ const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const SEARCHES = {
   start: ['', 'Search'],
   found: [`?address=${ALICE}`, 'Keys of alice@example.org'],
-  none: ['?address=nobody@example.org', 'There is no key for nobody@example.org'],
-  wrong: ['?address=%3Cb%3Ealice%3C/b%3E', 'Please enter a whole mail address'],
+  none: ['?address=nobody@example.org', 'No key was found for nobody@example.org'],
+  wrong: ['?address=%3Cb%3Ealice%3C/b%3E', 'Please enter a complete email address'],
 } as const;
 
 let people: PublishedPeople;
@@ -59,7 +59,7 @@ describe('the search page', () => {
 
   it('finds a person by the form, and gives the files', async () => {
     await page.goto(server.url);
-    await page.getByLabel('Mail address').fill(ALICE);
+    await page.getByLabel('Email address').fill(ALICE);
     await page.keyboard.press('Enter');
     const saved = async (link: string): Promise<Buffer> => {
       const [download] = await Promise.all([page.waitForEvent('download'), page.getByText(link).click()]);
@@ -70,7 +70,7 @@ describe('the search page', () => {
     assert.deepEqual(await saved('Download certificate'), Buffer.from(certificates[0]?.der ?? []));
     assert.ok(readCertificate(certificates[0]?.der ?? Buffer.alloc(0)));
     assert.match((await saved('Download key')).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK-----/);
-    assert.ok((await saved('With all issuers')).length > 1000);
+    assert.ok((await saved('with certificate chain')).length > 1000);
   });
 
   it('speaks the language of the browser, or the one that is chosen', async () => {

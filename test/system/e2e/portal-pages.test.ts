@@ -97,9 +97,9 @@ async function signIn(result: SignInResult): Promise<void> {
 
 /** Each page by the way that leads to it, and a heading or a text that it has then. */
 const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] = [
-  { name: 'sign-in', open: () => go('answer/link'), shows: 'Answer securely' },
-  { name: 'wrong', open: () => signIn({ kind: 'wrong' }), shows: 'That is not the password' },
-  { name: 'locked', open: () => signIn({ kind: 'locked', waitMs: 90_000 }), shows: 'too many wrong' },
+  { name: 'sign-in', open: () => go('answer/link'), shows: 'Reply securely' },
+  { name: 'wrong', open: () => signIn({ kind: 'wrong' }), shows: 'Incorrect password' },
+  { name: 'locked', open: () => signIn({ kind: 'locked', waitMs: 90_000 }), shows: 'Too many incorrect' },
   { name: 'code', open: () => signIn({ kind: 'code', pending: 'token' }), shows: 'Enter your code' },
   {
     name: 'wrong-code',
@@ -109,9 +109,9 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
       await page.getByLabel('Code').fill('1234 5678');
       await page.getByRole('button', { name: 'Continue' }).click();
     },
-    shows: 'That is not the code',
+    shows: 'Incorrect code',
   },
-  { name: 'no-desk', open: () => signIn({ kind: 'unavailable' }), shows: 'Not available' },
+  { name: 'no-desk', open: () => signIn({ kind: 'unavailable' }), shows: 'Temporarily unavailable' },
   {
     name: 'unknown',
     async open() {
@@ -154,7 +154,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'reply',
     open: () => signIn({ kind: 'signed-in', session: 'good', letter: LETTER }),
-    shows: 'Your answer',
+    shows: 'Your reply',
   },
   {
     name: 'empty',
@@ -162,7 +162,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
       await go('reply');
       await page.getByRole('button', { name: 'Send' }).click();
     },
-    shows: 'Please write something',
+    shows: 'Please write a message',
   },
   {
     name: 'sent',
@@ -187,7 +187,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   {
     name: 'changed',
     open: () => choosePassword('password', { kind: 'registered' }),
-    shows: 'The password is changed',
+    shows: 'Your password has been changed',
   },
   {
     name: 'signed-out',

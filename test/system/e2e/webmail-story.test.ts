@@ -91,7 +91,7 @@ describe('webmail in a browser', () => {
         await fitsWidth(what, place);
       };
       const signIn = async (where: Page, password: string): Promise<void> => {
-        await where.getByLabel('Your e-mail address').fill(address);
+        await where.getByLabel('Your email address').fill(address);
         await where.getByLabel('Password', { exact: true }).fill(password);
         await where.getByRole('button', { name: 'Sign in' }).click();
       };
@@ -116,7 +116,7 @@ describe('webmail in a browser', () => {
       await look('letter');
 
       // The gateway is gone while she writes.
-      await page.getByRole('link', { name: 'Answer', exact: true }).first().click();
+      await page.getByRole('link', { name: 'Reply', exact: true }).first().click();
       await page.getByRole('textbox', { name: 'Message' }).fill('I agree.\nMia');
       const photo = (file: string) => ({
         name: file,
@@ -137,11 +137,11 @@ describe('webmail in a browser', () => {
 
       // The webmail server is gone while she writes once more.
       await page.goto(await linkOf(address, 1));
-      await page.getByRole('link', { name: 'Answer', exact: true }).first().click();
+      await page.getByRole('link', { name: 'Reply', exact: true }).first().click();
       await page.getByRole('textbox', { name: 'Message' }).fill('One more thing.');
       await server.stop('SIGKILL');
       await page.locator('#reply button[type=submit]').first().click();
-      await page.getByText('It could not be sent.').waitFor();
+      await page.getByText('Your message could not be sent.').waitFor();
       assert.equal(await page.getByRole('textbox', { name: 'Message' }).inputValue(), 'One more thing.');
       await server.start();
       await page.locator('#reply button[type=submit]').first().click();
@@ -158,7 +158,7 @@ describe('webmail in a browser', () => {
       await arrives(address, 'One more thing.');
 
       await page.getByRole('button', { name: 'Sign out' }).click();
-      await page.getByLabel('Your e-mail address').waitFor();
+      await page.getByLabel('Your email address').waitFor();
       await stage.send({ to: [address], subject: 'The next letter', body: 'All is signed.' });
       await page.goto(await linkOf(address, 2));
       await signIn(page, CHOSEN);

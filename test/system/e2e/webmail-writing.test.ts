@@ -38,11 +38,11 @@ describe('writing in webmail with a browser', () => {
     page = await browser.context.newPage();
     await page.setViewportSize({ width: 360, height: 740 });
     await page.goto(stage.url);
-    await page.getByLabel('e-mail address').fill(mia);
+    await page.getByLabel('email address').fill(mia);
     await page.getByLabel('Password').fill(CHOSEN);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByText('The contract').first().click();
-    await page.getByRole('link', { name: 'Answer', exact: true }).click();
+    await page.getByRole('link', { name: 'Reply', exact: true }).click();
   });
   after(async () => {
     await browser?.dispose();
@@ -51,7 +51,7 @@ describe('writing in webmail with a browser', () => {
 
   it('keeps a draft by itself, and has it again after the page was loaded anew', async () => {
     await page.getByRole('textbox', { name: 'Message' }).fill('Here are the photos.');
-    await page.getByText('Saved as draft').waitFor();
+    await page.getByText('Draft saved').waitFor();
     assert.match(page.url(), /draft=d\./);
     await page.reload();
     assert.equal(await page.getByRole('textbox', { name: 'Message' }).inputValue(), 'Here are the photos.');

@@ -99,7 +99,7 @@ describe('a key file that a partner attaches', () => {
     );
     assert.doesNotMatch(mail.text, /filename="(?:paul|issuing)/);
     assert.match(mail.text, /as you asked[\s\S]*filename="offer\.pdf"/);
-    assert.match(reportOf(mail), /took out of the message: paul\.cer, issuing\.cer, paul\.asc\.$/);
+    assert.match(reportOf(mail), /removed from the message: paul\.cer, issuing\.cer, paul\.asc\.$/);
     assert.match(mail.text, /status=not-protected;[\s\S]*taken-out=paul\.cer/);
   });
 

@@ -122,7 +122,7 @@ describe('the revocation list', () => {
     ]) {
       const answer = await fetch(`${lists}${path}`);
       assert.equal(answer.status, 404, path);
-      assert.equal(await answer.text(), 'There is no such thing here.\n');
+      assert.equal(await answer.text(), 'Not found.\n');
     }
     const posted = await fetch(`${lists}/crl/internal.crl`, { method: 'POST', body: 'x' });
     assert.equal(posted.status, 404);

@@ -52,7 +52,7 @@ it('tells the postmaster once', async () => {
   await gateway.stop(); // At the very first start the queue may not be there yet.
   await gateway.start();
   const mail = await gateway.arrival(OFFICER);
-  assert.match(mail.text, /Subject: E-mail gateway: certificates that end soon \(1\)/);
+  assert.match(mail.text, /Subject: Email gateway: certificates expiring soon \(1\)/);
   assert.match(mail.text, /\d{4}-\d\d-\d\d {2}receive\.tlsCertificate/);
   await gateway.stop();
   await gateway.start();

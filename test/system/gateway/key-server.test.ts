@@ -70,7 +70,7 @@ describe('the key server of a gateway', () => {
     ];
     for (const path of paths) {
       const answer = await fetch(`${directory}/${path}`);
-      assert.deepEqual([answer.status, await answer.text()], [404, 'There is no such thing here.\n'], path);
+      assert.deepEqual([answer.status, await answer.text()], [404, 'Not found.\n'], path);
     }
   });
 });

@@ -73,7 +73,7 @@ describe('a letter that went out as PDF', () => {
     await visitor.post('/sign-out', { token });
     const ended = await visitor.get(place);
     assert.equal(ended.status, 401);
-    assert.ok((await ended.text()).includes('password of the PDF'));
+    assert.ok((await ended.text()).includes('password for the PDF'));
   });
 
   it('keeps its password when the pair gets another one', async () => {

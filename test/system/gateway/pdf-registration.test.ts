@@ -83,7 +83,7 @@ describe('the first mail to a partner who is to choose the password', () => {
     assert.match(invitation.text, /^Auto-Submitted: auto-generated\r$/m);
     assert.ok(!/Waiting secret|waiting text/.test(invitation.text));
     const notice = await stage.noticeAbout(id);
-    assert.match(textOf(notice), /was asked to choose a password/);
+    assert.match(textOf(notice), /has been asked to choose a password/);
     const [row] = await held();
     assert.match(row?.reason ?? '', /waits: the partner was asked/);
     for (const name of readdirSync(gateway.layout.spoolHold)) {
@@ -120,7 +120,7 @@ describe('the first mail to a partner who is to choose the password', () => {
       gateway.delivered
         .filter((m) => m.recipients.includes(alice) && /auto-replied/i.test(m.text))
         .map(textOf)
-        .filter((text) => text.includes('The password is the one that the recipient has chosen.'));
+        .filter((text) => text.includes('The recipient has chosen their own password.'));
     await until(
       () => went().length === 2,
       30_000,

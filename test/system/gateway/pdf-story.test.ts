@@ -237,7 +237,7 @@ describe('what a sender orders in the subject', () => {
     const pdf = pdfOf(await stage.carrierFor(jan, id));
     assert.ok(reader.opens(pdf, 'Correct Horse Battery 9'));
     assert.ok(!reader.text(pdf, 'Correct Horse Battery 9').includes('Correct Horse'));
-    assert.match(textOf(await stage.noticeAbout(id)), /the one that you wrote in the subject line/);
+    assert.match(textOf(await stage.noticeAbout(id)), /the one you entered in the subject line/);
     const weak = await stage.send({ to: [jan], subject: '{pdf-password=short}' });
     assert.match(textOf(await stage.noticeAbout(weak)), /too short/);
     assert.ok(reader.opens(pdfOf(await stage.carrierFor(jan, weak)), 'Correct Horse Battery 9'));

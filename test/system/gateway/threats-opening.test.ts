@@ -65,7 +65,7 @@ describe('content in CBC mode (EFAIL)', () => {
     );
     assert.match(mail.text, /converted=disarmed/);
     assert.equal(statusOf(mail), 'decrypted');
-    assert.match(mail.text.replace(/\r\n[ \t]/g, ' '), /does not protect against changes/);
+    assert.match(mail.text.replace(/\r\n[ \t]/g, ' '), /does not protect against tampering/);
     const spoolId = /^X-Sealgate-Status:[\s\S]*?\bid=([^;\s]+)/m.exec(mail.text)?.[1];
     await until(
       async () =>
@@ -134,7 +134,7 @@ describe('direct exfiltration', () => {
     assert.equal(statusOf(mail), 'not-opened');
     assert.match(
       mail.text.replace(/\r\n[ \t]/g, ' '),
-      /the message also has HTML that could send this text to a stranger/,
+      /the message also contains HTML that could leak this text to a third party/,
     );
   });
 

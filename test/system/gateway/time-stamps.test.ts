@@ -131,6 +131,6 @@ describe('a signature with a time stamp', () => {
     const back = mail.replace(`To: ${bob}`, `To: ${alice}`);
     await submit(gateway.outsidePort, { from: alice, to: [alice], mail: back });
     const read = (await gateway.arrival(alice)).text.replace(/\r\n\s/g, ' ');
-    assert.match(read, /^X-Sealgate-Report: Valid signature .*Signed by 20\S+ \S+ UTC at the latest/m);
+    assert.match(read, /^X-Sealgate-Report: Valid signature .*Signed no later than 20\S+ \S+ UTC/m);
   });
 });

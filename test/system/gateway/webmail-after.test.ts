@@ -100,12 +100,12 @@ describe('what comes after a letter', () => {
     };
     try {
       assert.equal(await recall(link), 'asked');
-      await stage.gateway.arrival(alice, isAbout(id, 'Taken back: The wrong file'));
+      await stage.gateway.arrival(alice, isAbout(id, 'Recalled: The wrong file'));
       assert.ok(!(await inbox()).includes('The wrong file'));
-      assert.match(await (await visitor.get(link)).text(), /taken back by its sender/);
+      assert.match(await (await visitor.get(link)).text(), /recalled by the sender/);
       assert.equal(await recall(link), 'unread');
       assert.equal(await recall(path), 'asked');
-      await stage.gateway.arrival(alice, (mail) => textOf(mail).includes('Not taken back: The contract'));
+      await stage.gateway.arrival(alice, (mail) => textOf(mail).includes('Not recalled: The contract'));
       assert.match(await (await visitor.get(path)).text(), /Clause seven/);
     } finally {
       await feed.stop();
@@ -117,7 +117,7 @@ describe('what comes after a letter', () => {
     const tom = 'tom@client.example';
     const id = await stage.send({ to: [tom], subject: 'The second wrong file' });
     const notice = await stage.noticeAbout(id);
-    assert.match(textOf(notice), /begin your answer with the words/);
+    assert.match(textOf(notice), /start your reply with the word/);
     const [, noticeId = ''] = /^Message-ID: (<take-back\.\S+>)/m.exec(notice.text) ?? [];
     const answer = async (from: string, text: string): Promise<void> => {
       const to = 'MAILER-DAEMON@gateway.example.org';
@@ -135,7 +135,7 @@ describe('what comes after a letter', () => {
     await stage.send({ to: ['MAILER-DAEMON@gateway.example.org'], subject: 'Hello' });
     await bounceTo(alice, /belongs\s+to\s+the\s+encryption\s+gateway/);
     await answer(alice, 'Please take back this message, wrong recipient!');
-    await stage.gateway.arrival(alice, isAbout(id, 'Taken back: The second wrong file'));
+    await stage.gateway.arrival(alice, isAbout(id, 'Recalled: The second wrong file'));
     assert.ok(!stage.gateway.delivered.some(({ recipients }) => /^mailer-daemon/i.test(recipients[0] ?? '')));
   });
 });

@@ -111,7 +111,7 @@ describe('writing in webmail', () => {
     const foreign = await write('/write', { to: 'eve@elsewhere.example', subject: 'Out', message: 'Kept.' });
     const refused = await visitor.post(foreign.action, foreign.form);
     assert.equal(refused.status, 422);
-    assert.match(await refused.text(), /choose who gets it[\s\S]*Kept\./);
+    assert.match(await refused.text(), /choose a recipient[\s\S]*Kept\./);
   });
 
   it('keeps a draft, tells two windows apart, and removes it when it is sent', async () => {
@@ -134,7 +134,7 @@ describe('writing in webmail', () => {
 
     const plain = await write('/write', { to: alice, subject: 'Plain', message: 'Without a script.' });
     const page = await (await visitor.post('/draft', plain.form)).text();
-    assert.match(page, /Saved as draft[\s\S]*Without a script\./);
+    assert.match(page, /Draft saved[\s\S]*Without a script\./);
 
     const last = await write(`/write?draft=${kept.name}`, { message: 'The whole thought.' });
     assert.match(last.page, /One window\./);

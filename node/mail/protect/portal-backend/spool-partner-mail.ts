@@ -36,7 +36,8 @@ export async function partnerSpool(
   return SpoolWriter.open({
     ...{ incoming, ready, spare, freeBytesMin: settings.receive.freeBytesMin },
     publicKey: await spoolPublicKey(layout.spoolPublicKey),
-    onBroken: (error) => log.fatal({ error: error.message }, `spool sync failed: ${lost} is taken any more`),
+    onBroken: (error) =>
+      log.fatal({ error: error.message }, `spool sync failed; no longer accepting ${lost}`),
   });
 }
 

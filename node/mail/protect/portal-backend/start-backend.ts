@@ -46,7 +46,10 @@ function serveBackend(socketPath: string, backend: PortalBackend, log: Log): Pro
   return ipcServer(socketPath, {
     calls: validatedCalls(REQUESTS, backend),
     onFault: (error, method) =>
-      log.error({ method, fault: (error as Error).name, at: stackFramesOf(error) }, 'fault at the desk'),
+      log.error(
+        { method, fault: (error as Error).name, at: stackFramesOf(error) },
+        'portal back end call failed',
+      ),
   });
 }
 
@@ -72,7 +75,7 @@ export async function startPortalBackend(
   const { settings, layout, log } = context;
   const spool = await partnerSpool(context, {
     ...{ incoming: layout.portalBackendIncoming, spare: layout.portalSpare },
-    lost: 'no answer',
+    lost: 'portal replies',
   });
   const { node, hostname } = settings;
   const folder = layout.portalReady;

@@ -34,7 +34,7 @@ export async function startWebmail(
   const publishing = startJobs(log, [webmailServersJob({ layout, models, keys, pdfKeys })]);
   const spool = await partnerSpool(context, {
     ...{ incoming: layout.webmailIncoming, spare: layout.webmailSpare },
-    lost: 'nothing from webmail',
+    lost: 'webmail messages',
   });
   const { node, hostname } = settings;
   const copies = secondCopy(layout, node, log);

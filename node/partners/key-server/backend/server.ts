@@ -22,7 +22,6 @@ const REQUESTS = {
 export function servePublicKeys(layout: Layout, keys: PublicKeysPort, log: Log): Promise<IpcServer> {
   return ipcServer(layout.publishSocket, {
     calls: validatedCalls(REQUESTS, keys),
-    onFault: (error, method) =>
-      log.error({ method, fault: (error as Error).name }, 'fault of a published key'),
+    onFault: (error, method) => log.error({ method, fault: (error as Error).name }, 'key lookup call failed'),
   });
 }

@@ -111,7 +111,7 @@ class LdapConnection {
         }
       } catch (error) {
         if (!(error instanceof Asn1Error)) throw error;
-        socket.end(noticeOfDisconnection(RESULT.protocolError, 'not understood'));
+        socket.end(noticeOfDisconnection(RESULT.protocolError, 'malformed request'));
         return;
       }
     }
@@ -125,19 +125,22 @@ class LdapConnection {
     if (request.kind === 'unbind') return 'end';
     if (request.kind === 'abandon') return 'go-on';
     if (controls.some(({ type, critical }) => critical && !CONTROLS.includes(type)))
-      return end(RESULT.unavailableCriticalExtension, 'a control is not known here');
+      return end(RESULT.unavailableCriticalExtension, 'unsupported critical control');
     switch (request.kind) {
       case 'refused':
         return end(RESULT.unwillingToPerform, 'this directory is read-only');
       case 'bind':
-        if (request.version !== 3) return end(RESULT.protocolError, 'only version 3');
-        if (request.password === null) return end(RESULT.authMethodNotSupported, 'only anonymous');
-        if (request.password !== '') return end(RESULT.invalidCredentials, 'nobody has a password here');
-        if (request.name !== '') return end(RESULT.unwillingToPerform, 'a name needs a password'); // RFC 4513 §5.1.2
+        if (request.version !== 3) return end(RESULT.protocolError, 'only LDAPv3 is supported');
+        if (request.password === null)
+          return end(RESULT.authMethodNotSupported, 'only anonymous binds are supported');
+        if (request.password !== '') return end(RESULT.invalidCredentials, 'invalid credentials');
+        if (request.name !== '')
+          return end(RESULT.unwillingToPerform, 'unauthenticated binds are not allowed'); // RFC 4513 §5.1.2
         return end(RESULT.success);
       case 'extended': {
         const possible = !(socket instanceof TLSSocket) && this.#deps.secureContext() !== null;
-        if (request.name !== START_TLS || !possible) return end(RESULT.protocolError, 'not possible here');
+        if (request.name !== START_TLS || !possible)
+          return end(RESULT.protocolError, 'unsupported extended operation');
         await end(RESULT.success);
         return 'start-tls';
       }

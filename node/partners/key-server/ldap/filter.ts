@@ -32,7 +32,7 @@ export const attributeName = (description: string): string =>
 export function readFilter(element: BerElement): Filter {
   const inside = element.constructed ? element.children() : null;
   const assertion = (): { attribute: string; value: string } => {
-    if (inside === null) throw new Asn1Error('malformed', 'an assertion has two parts');
+    if (inside === null) throw new Asn1Error('malformed', 'assertion needs an attribute and a value');
     return { attribute: attributeName(decodeUtf8(inside.octets())), value: decodeUtf8(inside.octets()) };
   };
   switch (element.tag & 0x1f) {
@@ -43,7 +43,7 @@ export function readFilter(element: BerElement): Filter {
       return { kind: (element.tag & 0x1f) === 0 ? 'and' : 'or', parts };
     }
     case 2:
-      if (inside === null) throw new Asn1Error('malformed', 'a negation of nothing');
+      if (inside === null) throw new Asn1Error('malformed', 'empty NOT filter');
       return { kind: 'not', part: readFilter(inside.next()) };
     case 3:
     case 8: // approxMatch: at least what is equal.
@@ -58,7 +58,7 @@ export function readFilter(element: BerElement): Filter {
     case 9:
       return readExtensible(element);
     default:
-      throw new Asn1Error('malformed', 'no such filter');
+      throw new Asn1Error('malformed', 'unknown filter type');
   }
 }
 

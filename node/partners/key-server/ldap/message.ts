@@ -77,7 +77,7 @@ export function sizeOfMessage(bytes: Uint8Array): number | null {
   if (tag === undefined || first === undefined) return null;
   if (tag !== TAG.sequence) throw new Asn1Error('malformed', 'not an LDAP message');
   const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
-  if (first === 0x80 || lengthBytes > 4) throw new Asn1Error('unsupported', 'length of an LDAP message');
+  if (first === 0x80 || lengthBytes > 4) throw new Asn1Error('unsupported', 'LDAP message length');
   if (bytes.length < 2 + lengthBytes) return null;
   let length = first < 0x80 ? first : 0;
   for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[2 + i] as number);
@@ -88,7 +88,7 @@ export function sizeOfMessage(bytes: Uint8Array): number | null {
 export function readMessage(bytes: Uint8Array): LdapMessage {
   const message = readBer(bytes, TAG.sequence).children();
   const id = message.number();
-  if (id < 1 || id > ID_MAX) throw new Asn1Error('malformed', 'number of an LDAP message');
+  if (id < 1 || id > ID_MAX) throw new Asn1Error('malformed', 'LDAP message ID');
   const operation = message.next();
   const controls = message.optionalContext(0);
   message.finish();
@@ -119,7 +119,7 @@ const OPERATION = {
 const answerTag = (tag: number): number => 0x60 | ((tag & 0x1f) === OPERATION.search ? 5 : (tag & 0x1f) + 1);
 
 function requestOf(operation: BerElement): LdapRequest {
-  if ((operation.tag & 0xc0) !== 0x40) throw new Asn1Error('malformed', 'no operation of LDAP');
+  if ((operation.tag & 0xc0) !== 0x40) throw new Asn1Error('malformed', 'unknown LDAP operation');
   switch (operation.tag & 0x1f) {
     case OPERATION.bind: {
       const inside = operation.children();
@@ -142,7 +142,7 @@ function requestOf(operation: BerElement): LdapRequest {
     case OPERATION.compare:
       return { kind: 'refused' };
     default:
-      throw new Asn1Error('malformed', 'no operation of LDAP');
+      throw new Asn1Error('malformed', 'unknown LDAP operation');
   }
 }
 

@@ -48,13 +48,16 @@ export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Sear
     // An entry has nothing below it.
     const queries = named ? [named] : queriesOf(filter);
     if (queries.length > QUERIES_MAX)
-      return failed(RESULT.adminLimitExceeded, `ask for ${QUERIES_MAX} people at once`);
+      return failed(
+        RESULT.adminLimitExceeded,
+        `search for at most ${QUERIES_MAX} addresses or keys at a time`,
+      );
     const parent = named ? (place?.parent ?? '') : base;
     const answers = await Promise.all(queries.map((query) => find(client, query, parent)));
     if (answers.some(({ kind }) => kind === 'unavailable'))
-      return failed(RESULT.unavailable, 'not available at the moment');
+      return failed(RESULT.unavailable, 'temporarily unavailable');
     if (answers.some(({ kind }) => kind === 'too-many'))
-      return failed(RESULT.busy, 'too many questions from your address: ask again later');
+      return failed(RESULT.busy, 'too many requests from your address; try again later');
     const found = answers.flatMap((result) => (result.kind === 'found' ? [result.value] : []));
     const matching = found.filter((entry) => matchesFilter(entry, filter));
     const limit = sizeLimit > 0 && matching.length > sizeLimit ? sizeLimit : matching.length;

@@ -27,7 +27,7 @@ export async function startLdap(ports: LdapPorts, deps: ConnectionDeps, log: Log
     const server = createServer((socket) => {
       if (!connections.admit(socket)) return;
       serveConnection(socket, deps, encrypted).catch((error: Error) => {
-        log.error({ fault: error.name, at: error.stack?.split('\n')[1]?.trim() }, 'fault in the directory');
+        log.error({ fault: error.name, at: error.stack?.split('\n')[1]?.trim() }, 'LDAP connection failed');
         socket.destroy();
       });
     });

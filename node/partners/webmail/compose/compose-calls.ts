@@ -9,9 +9,9 @@ export type SealedTo = 'post' | 'own';
 
 export const sealedFolder = (folder: string, to: SealedTo, part: string): string => join(folder, to, part);
 
-/** Throws for what is not the name of an upload. */
+/** Throws for what is invalid upload name. */
 export function sealedFileAt(folder: string, to: SealedTo, upload: string): string {
-  if (!UPLOAD.test(upload)) throw new Error('not the name of an upload');
+  if (!UPLOAD.test(upload)) throw new Error('invalid upload name');
   return join(sealedFolder(folder, to, 'ready'), `${upload}${SPOOL_FILE_SUFFIX}`);
 }
 /** What a session asks of the webmail server to bring on its way, or keep, what the partner writes. */

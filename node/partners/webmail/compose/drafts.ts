@@ -82,7 +82,7 @@ export function draftsOf(
       const kept = await keepAs(place.name === '' ? fresh : place, form);
       if (kept) return { place: kept, isApart: false };
       const apart = await keepAs(fresh, form);
-      if (!apart) throw new Error('a new draft that is there already');
+      if (!apart) throw new Error('the new draft already exists');
       return { place: apart, isApart: true };
     },
     async remove(name) {

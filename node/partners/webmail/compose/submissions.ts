@@ -86,7 +86,7 @@ export function submissionReceiver({
       },
       async send({ id, upload }) {
         const post = formatSubmissionName({ kind: 'a', id, mailbox });
-        if (parseSubmissionName(post) === null) throw new Error('not the id of a mail');
+        if (parseSubmissionName(post) === null) throw new Error('invalid message ID');
         await serialise(mailbox, async () => {
           const [toGateways, toMailbox] = [
             takeOut(sealedFileAt(folder, 'post', upload)),
@@ -98,7 +98,10 @@ export function submissionReceiver({
           }
           posts.put(post, toGateways);
           await keep(`s.${id}`, 1, toMailbox).catch((error: Error) =>
-            log.warn({ error: error.message }, 'a mail is on its way, but not in the list of its writer'),
+            log.warn(
+              { error: error.message },
+              'message submitted, but could not be saved in the Sent folder',
+            ),
           );
         });
         return posts.whenTaken(post, TAKEN_MS);
@@ -116,7 +119,7 @@ export function submissionReceiver({
       keepDraft: ({ name, base, upload }) =>
         serialise(mailbox, async () => {
           // A catalogue of letters is kept in the same way.
-          if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('not the name of a draft');
+          if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
           const path = takeOut(sealedFileAt(folder, 'own', upload));
           const known = await store.item(mailbox, name);
           if (known?.goneAtMs !== undefined || (known?.version ?? 0) !== base) {

@@ -23,7 +23,7 @@ export function openSession(
       if (response.statusCode === 403) resolve(null);
       else if (response.statusCode === 204) resolve({ isWhole: true });
       else if (response.statusCode === 202) resolve({ isWhole: false });
-      else reject(new Error(`a session says ${response.statusCode}`));
+      else reject(new Error(`session process responded with status ${response.statusCode}`));
     });
     upstream.once('error', reject);
     upstream.end(body);

@@ -49,16 +49,16 @@ export async function readDelivery(
   const atLeast = async (bytes: number): Promise<void> => {
     while (held.length < bytes) {
       const next = await pieces.next();
-      if (next.done) throw new DeliveryError('cut off');
+      if (next.done) throw new DeliveryError('truncated delivery');
       held = Buffer.concat([held, next.value]);
     }
   };
   await atLeast(4);
   const jsonBytes = held.readUInt32BE(0);
-  if (jsonBytes > JSON_HEADER_BYTES_MAX) throw new DeliveryError('not a delivery');
+  if (jsonBytes > JSON_HEADER_BYTES_MAX) throw new DeliveryError('malformed delivery');
   await atLeast(4 + jsonBytes);
   const read = deliverySchema.safeParse(jsonOf(held.subarray(4, 4 + jsonBytes)));
-  if (!read.success) throw new DeliveryError('not a delivery');
+  if (!read.success) throw new DeliveryError('malformed delivery');
   return { delivery: read.data, rest: following(held.subarray(4 + jsonBytes), pieces) };
 }
 
@@ -82,7 +82,7 @@ const SEALED = 'application/octet-stream';
 const PAIRED: Readonly<Record<PairingResult, readonly [number, string]>> = {
   known: [204, ''],
   paired: [204, ''],
-  'no-token': [403, 'this token was used, is older than a day, or is none'],
+  'no-token': [403, 'this token is invalid, has already been used, or is more than a day old'],
   'other-owner': [409, 'this webmail server belongs to another gateway or cluster'],
 };
 
@@ -125,12 +125,14 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
 
   app.addHook('onRequest', async (request, reply) => {
     if (pairing.isKnown(certificateOf(request))) deps.time.heard(request.headers[TIME_HEADER]);
-    else if (request.url !== '/pair') return reply.code(403).send('this gateway is not known here\n');
+    else if (request.url !== '/pair')
+      return reply.code(403).send('this gateway is not paired with this webmail server\n');
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const wrong = error instanceof z.ZodError || error instanceof SyntaxError ? 400 : 500;
     const status = error instanceof StoreFull ? 507 : (error.statusCode ?? wrong);
-    if (status >= 500) log.error({ error: error.message, route: request.routeOptions.url }, 'link');
+    if (status >= 500)
+      log.error({ error: error.message, route: request.routeOptions.url }, 'gateway request failed');
     return reply.code(status).type('text/plain').send(`${error.message}\n`);
   });
 

@@ -133,7 +133,7 @@ export function openOwnFile(
     try {
       return openWithPrivateKey(privateKey, box);
     } catch {
-      throw new SealedFileError('its box does not open');
+      throw new SealedFileError('cannot decrypt the file key');
     }
   });
 }

@@ -133,7 +133,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     const status = error.statusCode ?? 500;
     // Its text may quote a mail.
     const isDamaged = error instanceof SealedFileError;
-    const fault = isDamaged ? 'a damaged file' : error.name;
+    const fault = isDamaged ? 'damaged file' : error.name;
     if (status >= 500) log.error({ fault, route: request.routeOptions.url }, 'request failed');
     if (isDamaged) return sendPage(reply, status, damagedPage(session.frame(request, null)));
     return sendError(reply, status);

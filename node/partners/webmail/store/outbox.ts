@@ -68,7 +68,7 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
       return at(name);
     },
     put(name, path) {
-      if (!NAME.test(name)) throw new Error('not a name of a post');
+      if (!NAME.test(name)) throw new Error('invalid outbox entry name');
       renameSync(path, at(name));
       syncFolder(folder);
       for (const notify of listeners) notify();

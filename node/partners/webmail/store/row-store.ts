@@ -93,7 +93,7 @@ export class RowStore {
       const tallies = ((await level.get('tallies')) as Record<string, number> | undefined) ?? {};
       const { changes, last } = await counted(level);
       if (changes !== (tallies.rows ?? 0))
-        throw new Error(`${tallies.rows} rows were written, ${changes} are there`);
+        throw new Error(`${tallies.rows} rows were written, but ${changes} were found`);
       await level.put('id', id, { sync: true });
       return new RowStore(ports, level, id, last, tallies);
     } catch (error) {

@@ -82,13 +82,13 @@ export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
     if (performance.now() - comparedAtMs < POLL_MS) return;
     comparedAtMs = performance.now();
     lost = await compareFiles(store, now, keepMs());
-    if (lost.length > 0) log.error({ mails: lost.length }, 'files of mails are gone from the disk');
+    if (lost.length > 0) log.error({ mails: lost.length }, 'message files are missing from the disk');
   }
   function later(): void {
     if (stopped) return;
     timer = setTimeout(() => {
       running = turn()
-        .catch((error: Error) => log.error({ error: error.message }, 'mailboxes not swept'))
+        .catch((error: Error) => log.error({ error: error.message }, 'mailbox sweep failed'))
         .finally(later);
     }, EXPIRE_EVERY_MS);
   }

@@ -112,7 +112,7 @@ describe('the word in their place', () => {
     const first = linkedFilesText('en', { ...facts, files, sender: 'alice@example.org' });
     assert.match(
       first,
-      /a file without a name.*\nYour user name is mia@client\.example\. alice@example\.org tells/,
+      /unnamed file.*\nYour user name is mia@client\.example\. alice@example\.org will give/,
     );
   });
 });

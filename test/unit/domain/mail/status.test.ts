@@ -129,7 +129,7 @@ describe('our status', () => {
     const unsigned = verdict({ layers: [{ ...opened, weak: [] }], encryption: 'opened' });
     assert.equal(
       await report(unsigned, 'en'),
-      'The message was encrypted. Its encryption does not protect against changes. The message is not signed.',
+      'The message was encrypted. Its encryption does not protect against tampering. The message is not signed.',
     );
     for (const texts of [en, de, nl, fr].map(({ report }) => report)) {
       for (const problem of Object.keys(texts.problems)) {

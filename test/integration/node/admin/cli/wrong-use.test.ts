@@ -178,7 +178,7 @@ describe('the program', () => {
     for (const [words, expected] of [
       [['webmail', '--confg', 'x'], /'--confg'[\s\S]*sealgate webmail \[--config FILE\]/],
       [['start', '--confg', 'x'], /'--confg'[\s\S]*sealgate start/],
-      [['webmail', '--config', gatewayOnly], /there is no 'webmail' in it/],
+      [['webmail', '--config', gatewayOnly], /the 'webmail' section is missing/],
     ] as const) {
       const end = run(...words);
       assert.equal(end.status, 2, end.stderr);

@@ -46,7 +46,7 @@ describe('bombs of markup', () => {
     const html = `<p>start</p>${'<b></b>'.repeat(100_000)}<p>end</p>`;
     const { text, attachments } = looked(textMail('Many', html, HTML));
     says(text, /start/);
-    says(text, /too long to be shown completely/);
+    says(text, /too long to show in full/);
     assert.deepEqual(attachments, ['Subject.html']);
   });
 
@@ -74,14 +74,14 @@ describe('bombs of markup', () => {
     const { text, attachments } = looked(
       textMail('Long', 'many words here\r\n'.repeat(60_000), 'text/plain'),
     );
-    says(text, /too long to be shown completely/);
+    says(text, /too long to show in full/);
     assert.deepEqual(attachments, ['Subject.txt']);
   });
 
   it('of a thousand and one pages: all pages are there, and the text whole beside them', () => {
     const { pages, text, attachments } = looked(textMail('Book', '<p>line</p>'.repeat(35_000), HTML), false);
     assert.ok(pages > 990 && pages < 1_010, `${pages} pages`);
-    says(text, /too long to be shown completely/);
+    says(text, /too long to show in full/);
     assert.deepEqual(attachments, ['Subject.html']);
   });
 
@@ -161,7 +161,7 @@ describe('pictures that lie', () => {
       part(['Content-Type: image/webp; name="x.webp"', 'Content-ID: <a>'], Buffer.from('RIFF....WEBPVP8 ')),
     ]);
     const { text, attachments } = looked(mail);
-    says(text, /the fracture: picture not shown/);
+    says(text, /the fracture: image not shown/);
     assert.deepEqual(attachments, ['x.webp']);
   });
 });

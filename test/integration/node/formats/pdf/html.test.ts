@@ -53,7 +53,7 @@ describe('an HTML mail in the PDF', () => {
     assert.match(tags, /\n\s*L[\s\S]*LI[\s\S]*Lbl[\s\S]*LBody/);
     assert.match(tags, /Figure/);
     assert.equal(pictures, 2, 'the logo and its mask');
-    assert.deepEqual(attachments, ['Picture.gif', 'Picture.jpg'], 'what the text does not show is not lost');
+    assert.deepEqual(attachments, ['Image.gif', 'Image.jpg'], 'what the text does not show is not lost');
   });
 
   it('of a newsletter: arranged by tables, which are no tables to a screen reader', () => {
@@ -68,7 +68,7 @@ describe('an HTML mail in the PDF', () => {
     );
     assert.doesNotMatch(text, /preheader/);
     assert.doesNotMatch(tags.slice(tags.indexOf('H2')), /\bTable\b/);
-    assert.match(text, /\[A print: picture not shown\]/);
+    assert.match(text, /\[A print: image not shown\]/);
     assert.match(clear, /0\.173 0\.243 0\.314 rg/, 'the dark bar is drawn');
   });
 
@@ -100,9 +100,9 @@ describe('an HTML mail in the PDF', () => {
     const { text, clear, attachments } = fixture('broken.html');
     inOrder(text, 'one', 'two', 'bold both', 'another', 'red & large', 'White text', 'Press', 'quoted');
     assert.doesNotMatch(text, /script text|svg text|hidden|evil\.example\/ /);
-    assert.match(text, /local file: picture not shown/);
+    assert.match(text, /local file: image not shown/);
     assert.doesNotMatch(clear, /passwd|javascript/i);
-    assert.deepEqual(attachments, ['Picture.jpg', 'Picture.png']);
+    assert.deepEqual(attachments, ['Image.jpg', 'Image.png']);
   });
 
   it('shows where its links lead, as text', () => {

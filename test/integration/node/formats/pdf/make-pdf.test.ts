@@ -235,7 +235,7 @@ describe('the PDF of a mail', () => {
     const reply = { address: 'https://mail.clinic.example/pdf/1/2', untilMs: 1, opensLetter: true as const };
     withPdf(pdfOf(MAIL, { reply }), (disk) => {
       const text = disk.text();
-      assert.ok(text.includes('Open in the browser') && !text.includes('Reply securely'), text);
+      assert.ok(text.includes('Open in browser') && !text.includes('Reply securely'), text);
     });
   });
 

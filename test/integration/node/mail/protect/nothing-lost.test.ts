@@ -127,7 +127,7 @@ function file(name: string, type: string, encoding: string, content: string): Bu
 const decryptedOrKept = (entity: string, ciphertext: Buffer, inner: Built['check']): Built => ({
   entity,
   check(parts, told) {
-    if (has(parts, { content: latin1(ciphertext) })) assert.match(told, /left closed|was not checked/);
+    if (has(parts, { content: latin1(ciphertext) })) assert.match(told, /was not decrypted|was not checked/);
     else inner(parts, told);
   },
 });

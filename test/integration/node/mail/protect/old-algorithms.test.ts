@@ -40,7 +40,7 @@ describe('a signature over a broken digest', () => {
     it(`is not valid, and ${name} is named`, async () => {
       const read = await stage.read(mailOf(clearSigned(PART, signature())));
       assert.equal(read.version.verdict.problem, 'forbidden-algorithm');
-      assert.match(read.report, new RegExp(`unsafe algorithm\\. Weak algorithms: .*${name}`));
+      assert.match(read.report, new RegExp(`insecure algorithm\\. Weak algorithms: .*${name}`));
       assert.doesNotMatch(read.report, NUMBER);
     });
   }
@@ -56,7 +56,7 @@ describe('an encryption that is not read here', () => {
     it(`is told by its name: ${name}`, async () => {
       const read = await stage.read(mailOf(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
       assert.equal(read.status, 'not-opened');
-      assert.match(read.report, new RegExp(`does not know its encryption method: ${name}\\.`));
+      assert.match(read.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
       assert.doesNotMatch(read.report, NUMBER);
     });
   }
@@ -82,7 +82,7 @@ describe('an encryption that is not read here', () => {
       file('part', PART);
       const der = run(['cms', '-encrypt', '-binary', '-aes256', '-in', 'part', '-outform', 'DER', 'dh.pem']);
       const read = await stage.read(mailOf(pkcs7(der)));
-      assert.match(read.report, /does not know its encryption method: Diffie-Hellman\./);
+      assert.match(read.report, /does not support its encryption algorithm: Diffie-Hellman\./);
     } finally {
       remove();
     }
@@ -106,7 +106,7 @@ describe('an OpenPGP message to a post-quantum key', () => {
       const armour = `-----BEGIN PGP MESSAGE-----\n\n${base64}\n-----END PGP MESSAGE-----\n`;
       const read = await stage.read(mailOf(pgpEncrypted(Buffer.from(armour))));
       assert.equal(read.status, 'not-opened');
-      assert.match(read.report, new RegExp(`does not know its encryption method: ${name}\\.`));
+      assert.match(read.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
     });
   }
 });

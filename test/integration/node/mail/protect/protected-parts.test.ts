@@ -93,7 +93,7 @@ describe('a mail whose form was changed on its way is opened', () => {
       assert.match(read.text, /secret plans, Grüße/);
       assert.match(read.text + read.parts.map((part) => part.name), /list of the partners/);
       assert.equal(read.status, 'decrypted');
-      assert.match(read.report, /^A part of the message was encrypted\./);
+      assert.match(read.report, /^Part of the message was encrypted\./);
     });
   }
 
@@ -119,7 +119,7 @@ describe('a mail whose form was changed on its way is opened', () => {
   it('signed beside a footer it names the signer of the part', async () => {
     const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
     const read = await stage.read(mailOf(multipart('multipart/mixed', signed, FOOTER)));
-    assert.match(read.report, new RegExp(`^Only a part of the message is signed, by ${bob}`));
+    assert.match(read.report, new RegExp(`^Only part of the message is signed, by ${bob}`));
     assert.match(read.subject, /^\[only partly signed\] plans/);
     assert.match(read.text, /secret plans[\s\S]*list of the partners/);
   });
@@ -215,7 +215,7 @@ describe('an encrypted message that is attached', () => {
     for (const signer of [bob, dora]) {
       const read = await wrapped(attached(signed(PAGE, signer), `From: ${signer}`));
       assert.equal(read.status, 'decrypted-not-verified');
-      assert.match(read.report, new RegExp(`Only a part of the message is signed, by ${signer}`));
+      assert.match(read.report, new RegExp(`Only part of the message is signed, by ${signer}`));
       assert.match(read.text, /<img src="https:/, 'signed HTML is not disarmed');
     }
     assert.match(
@@ -290,7 +290,7 @@ describe('an encrypted message that is attached', () => {
   it('stays as it came when it cannot be decrypted, and the reason is reported', async () => {
     const read = await wrapped(FOOTER, attached(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
     assert.deepEqual([read.version.opened, read.subject], [false, '[a part could not be decrypted] plans']);
-    assert.match(read.report, /so weak/);
+    assert.match(read.report, /too weak/);
   });
 });
 
@@ -306,7 +306,7 @@ describe('parts that are each signed', () => {
     assert.deepEqual([read.status, read.subject], ['decrypted-not-verified', 'plans']);
     const plain = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
     const half = await stage.read(mailOf(multipart('multipart/mixed', letter, plain)));
-    assert.match(half.report, /Only a part of the message is signed/);
+    assert.match(half.report, /Only part of the message is signed/);
   });
 });
 
@@ -335,13 +335,13 @@ describe('what stays closed is told, with the reason', () => {
       'S/MIME beside HTML',
       () => multipart('multipart/mixed', HTML, enveloped(), HTML),
       'not-opened',
-      /left closed: the message also has HTML/,
+      /was not decrypted: the message also contains HTML/,
     ],
     [
       'inline PGP beside HTML',
       () => multipart('multipart/mixed', HTML, text(armour('secret plans'))),
       'not-opened',
-      /also has HTML/,
+      /also contains HTML/,
     ],
     [
       'inline PGP whose HTML says more',
@@ -350,15 +350,15 @@ describe('what stays closed is told, with the reason', () => {
         return multipart('multipart/alternative', text(block), asHtml(`${block}do not pay`));
       },
       'not-opened',
-      /also has HTML/,
+      /also contains HTML/,
     ],
     [
       'encrypted beside signed HTML',
       () => multipart('multipart/mixed', clearSigned(HTML, stage.cmsSign(HTML, [])), enveloped()),
       'not-opened',
-      /also has HTML/,
+      /also contains HTML/,
     ],
-    ['armour in HTML', () => asHtml(armour('secret plans')), 'not-opened', /stands in HTML text/],
+    ['armour in HTML', () => asHtml(armour('secret plans')), 'not-opened', /is embedded in HTML/],
     [
       'an encrypted mail that is attached beside markup that cannot be disarmed',
       () =>
@@ -379,7 +379,7 @@ describe('what stays closed is told, with the reason', () => {
           text(`Subject: old\r\n${clearSigned(ENTITY, stage.cmsSign(ENTITY, []))}`, 'message/rfc822'),
         ),
       'not-checked',
-      /signature of a part of the message was not checked: it belongs to an attached/,
+      /signature on part of the message was not checked: it belongs to an attached/,
     ],
     [
       'a signed document',
@@ -390,13 +390,13 @@ describe('what stays closed is told, with the reason', () => {
           pkcs7(stage.cmsSign('%PDF'), 'application/pkcs7-mime; name="contract.pdf.p7m"'),
         ),
       'not-checked',
-      /not checked: the gateway does not open this form/,
+      /not checked: the gateway does not support this format/,
     ],
     [
       'an answer that quotes what somebody else signed',
       () => text(`I agree.\r\n\r\n${quoted()}`),
       'not-checked',
-      /not checked: it is of somebody whose key is not known here, for example in quoted text/,
+      /not checked: it is from someone whose key is not known here, for example in quoted text/,
     ],
     [
       'one that quotes two of them, and goes on below',
@@ -414,7 +414,7 @@ describe('what stays closed is told, with the reason', () => {
       'an encrypted part in a multipart/related',
       () => multipart('multipart/related', text('x'), enveloped()),
       'not-opened',
-      /does not open this form/,
+      /does not support this format/,
     ],
   ];
   for (const [name, entity, status, report] of cases) {
@@ -501,7 +501,7 @@ describe('whatever an incoming protected mail holds', () => {
         const read = await stage.read(mailOf(wraps[outer]?.(wraps[inner]?.(entity) ?? '') ?? ''));
         const shown = read.text + read.parts.map((part) => part.name).join();
         const missing = words.filter((word) => !shown.includes(word));
-        const told = /left closed|could not be decrypted|was not checked/.test(read.report);
+        const told = /was not decrypted|could not be decrypted|was not checked/.test(read.report);
         assert.ok(
           missing.length === 0 || told,
           `${parts} in ${inner} in ${outer}: ${missing}\n${read.report}`,

@@ -45,7 +45,7 @@ describe('an acknowledgement', () => {
     assert.deepEqual(others, []);
     assert.equal(notice?.to, alice);
     const text = notice.shown.texts.join();
-    assert.match(text, /bob@partner\.example\s+As an ordinary e-mail, without encryption\. It is signed\./);
+    assert.match(text, /bob@partner\.example\s+As an ordinary, unencrypted email\. It is signed\./);
     assert.match(text, /carol@partner\.example/);
     assert.deepEqual(notice.shown.fields.Subject, ['Your message: merger with Acme']);
     assert.match(notice.octets.toString('latin1'), /^Auto-Submitted: auto-replied\r$/m);
@@ -159,7 +159,9 @@ describe('an alert', () => {
       texts.push(...(await toldOf(mailOf())).map(({ shown }) => shown.texts.join()));
     assert.equal(texts.length, 20);
     assert.deepEqual(
-      texts.flatMap((text, at) => (/no more of them until \d{4}-.* UTC/.test(text) ? [at] : [])),
+      texts.flatMap((text, at) =>
+        /Further alerts are suppressed until \d{4}-.* UTC/.test(text) ? [at] : [],
+      ),
       [19],
     );
   });

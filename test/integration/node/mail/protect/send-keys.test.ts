@@ -178,7 +178,7 @@ describe('keys that cannot stand in the mail', () => {
     await stage.publish(rules({ do: 'sign' }, ENCRYPTS));
     const { copies, keys } = await keyMailOf(mailOf('{send_keys} secret plans'));
     assert.deepEqual(copies, []);
-    assert.deepEqual(keys.fields.Subject, [`Keys for encrypted mail to ${alice}`]);
+    assert.deepEqual(keys.fields.Subject, [`Keys for sending encrypted email to ${alice}`]);
     assert.doesNotMatch(JSON.stringify(keys), /secret|hello bob/);
     assert.deepEqual(namesIn(keys), [`SMIME_${alice}.p7b`, `OpenPGP_${alice}.asc`, COMPANY]);
     assert.ok(

@@ -115,17 +115,14 @@ describe('a signature whose certificate has ended', () => {
   it('is not valid by itself', async () => {
     const read = await arrival(ended);
     assert.equal(read.version.verdict.problem, 'expired');
-    assert.doesNotMatch(read.report, /time stamp/);
+    assert.doesNotMatch(read.report, /timestamp/);
   });
 
   it('is valid when a time stamp is of before', async () => {
     const read = await arrival(ended, stampedAt(now - 2 * DAY));
     assert.equal(read.status, 'verified', read.report);
     const at = new Date(now - 2 * DAY).toISOString();
-    assert.match(
-      read.report,
-      new RegExp(`Signed by ${at.slice(0, 10)} ${at.slice(11, 16)} UTC at the latest`),
-    );
+    assert.match(read.report, new RegExp(`Signed no later than ${at.slice(0, 10)} ${at.slice(11, 16)} UTC`));
     assert.match(read.statusLine, new RegExp(`time-stamp=${at.slice(0, 19)}`));
     assert.match(read.statusLine, /revocation=unchecked/, 'lists leave out what has ended');
   });
@@ -133,13 +130,13 @@ describe('a signature whose certificate has ended', () => {
   it('is not valid when the time stamp is of after', async () => {
     const read = await arrival(ended, stampedAt(now - 1000));
     assert.equal(read.version.verdict.problem, 'expired');
-    assert.match(read.report, /not valid at that time\. Signed by /);
+    assert.match(read.report, /not valid at that time\. Signed no later than /);
   });
 
   it('is not valid by a stranger’s time stamp, and the reader is told', async () => {
     const read = await arrival(ended, stampedAt(now - 2 * DAY, clockOf(stranger, years)));
     assert.equal(read.version.verdict.problem, 'expired');
-    assert.match(read.report, /time stamp in the signature is by CN=Clock, which is not trusted here/);
+    assert.match(read.report, /timestamp in the signature is from CN=Clock, which is not trusted here/);
     assert.match(read.statusLine, /time-stamp=not-trusted/);
   });
 
@@ -156,7 +153,7 @@ describe('a signature whose certificate was revoked', () => {
     for (const signer of [left, withdrawn]) {
       const read = await arrival(signer, stampedAt(now - 2 * DAY));
       assert.equal(read.status, 'verified', read.report);
-      assert.match(read.report, new RegExp(`at the latest.*revoked after that, on ${day}`));
+      assert.match(read.report, new RegExp(`no later than.*revoked later, on ${day}`));
       assert.match(read.statusLine, /revocation=later/);
     }
   });
@@ -188,7 +185,7 @@ describe('a wrong time stamp', () => {
     it(`is told, and takes nothing from a valid signature: ${how}`, async () => {
       const read = await arrival(current, stamp);
       assert.equal(read.status, 'verified');
-      assert.match(read.report, /The time stamp in the signature is NOT valid\./);
+      assert.match(read.report, /The timestamp in the signature is NOT valid\./);
       assert.match(read.statusLine, /time-stamp=wrong/);
       assert.equal((await arrival(ended, stamp)).version.verdict.problem, 'expired');
     });

@@ -213,7 +213,7 @@ describe('an upload', () => {
   it('that is refused gives the text back, with the right reason, wherever the text stands', async () => {
     const long = `Begin ${'word '.repeat(60_000)}end`;
     const cases: [Part[], RegExp, string][] = [
-      [[field('message', long)], /Your text is too long: up to 262,144/, long],
+      [[field('message', long)], /Your text is too long\. You can send up to 262,144/, long],
       [[field('message', 'Kept.'), file('big', octets(BYTES_MAX + 1, 1))], /files are too large/, 'Kept.'],
       [[file('big', octets(BYTES_MAX + 1, 1)), field('message', 'Kept.')], /files are too large/, 'Kept.'],
       [

@@ -199,7 +199,7 @@ describe('what a gateway says of a mail', () => {
       fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), (bytes) =>
         assert.rejects(
           readDelivery(Readable.from([Buffer.from(bytes)], { objectMode: false })),
-          /cut off|not a delivery/,
+          /truncated delivery|malformed delivery/,
         ),
       ),
       { seed: 1 },

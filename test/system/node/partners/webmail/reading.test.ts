@@ -93,7 +93,7 @@ describe('a mailbox', () => {
       'a.heic',
       'b.jpg',
       'c.jpg',
-      'Picture 1.png',
+      'Image 1.png',
     ]);
   });
 
@@ -102,7 +102,7 @@ describe('a mailbox', () => {
     const name = await stage.put(mailOf('HTML', `Content-Type: text/html\n\n${html}\n`));
     const page = await get(`/letters/${name}`);
     assert.match(page, /<iframe[^>]* sandbox="allow-same-origin allow-popups/);
-    assert.match(page, /Show pictures from the Internet/);
+    assert.match(page, /Show images/);
     const frame = await stage.visitor.get(`/letters/${name}/text/0`);
     const policy = frame.headers.get('content-security-policy') ?? '';
     assert.match(policy, /default-src 'none'; img-src data:;.*; sandbox (?!.*allow-scripts)/);
@@ -153,7 +153,7 @@ describe('a mailbox', () => {
 
   it('deletes only after a question, and only with the form of this session', async () => {
     const name = await stage.put(mailOf('To be deleted', 'Content-Type: text/plain\n\nx\n'));
-    assert.match(await get(`/letters/${name}/delete`), /cannot be brought back/);
+    assert.match(await get(`/letters/${name}/delete`), /cannot be restored/);
     assert.equal((await stage.visitor.post('/delete', { letter: name, sure: '1' })).status, 403);
     const token = await stage.visitor.token('/inbox');
     assert.match(
@@ -175,7 +175,7 @@ describe('a mailbox', () => {
     const rest = `Content-Type: multipart/mixed; boundary=x\n\n${fileOf('filename="Grundriss.pdf"')}--x--\n`;
     for (let i = 0; i < 51; i += 1) await stage.put(mailOf(`Plan ${i}`, rest));
     assert.match(await get('/inbox?q=GRUNDRISS+berg'), /Found: 51[\s\S]*1 \/ 2/);
-    assert.match(await get('/inbox?q=nowhere'), /No message has all of these words/);
+    assert.match(await get('/inbox?q=nowhere'), /No message contains all of these words/);
   });
 
   it('leaves what a search needs for the next session, and nothing of deleted letters', async () => {
@@ -211,7 +211,7 @@ describe('a mailbox', () => {
       octets.writeUInt8(octets.readUInt8(at) ^ 1, at);
       writeFileSync(path, octets);
       const page = await get(`/letters/${name}`);
-      assert.match(page, /This message is damaged[\s\S]*ask its sender to send it again/, String(place));
+      assert.match(page, /This message is damaged[\s\S]*ask the sender to send it again/, String(place));
       assert.equal((await stage.store.item(stage.mailbox, name))?.readAtMs, undefined);
       assert.equal((await stage.visitor.get('/inbox')).status, 200);
     }
@@ -235,7 +235,7 @@ describe('a mailbox', () => {
       const answer = await stage.visitor.get(`/letters/${name}`);
       const page = await answer.text();
       assert.equal(answer.status, 200, what);
-      const said = what === 'too deep' ? 'cannot be shown here' : what;
+      const said = what === 'too deep' ? 'cannot be displayed here' : what;
       assert.ok(page.includes(said) && page.length < 1_000_000, `${what}: ${page.length}`);
     }
   });

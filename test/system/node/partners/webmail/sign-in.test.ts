@@ -80,7 +80,7 @@ describe('signing in to webmail', () => {
     const kept = await (await visitor.post('/draft', again)).text();
     assert.match(
       kept,
-      /Saved as draft[\s\S]*value="anna@example\.org" checked[\s\S]*value="An hour"[\s\S]*Typed &lt;for&gt;/,
+      /Draft saved[\s\S]*value="anna@example\.org" checked[\s\S]*value="An hour"[\s\S]*Typed &lt;for&gt;/,
     );
   });
 

@@ -31,7 +31,7 @@ describe('the notice to a sender', () => {
 
   it('claims nothing that it cannot know', () => {
     assert.doesNotMatch(noticeOf({ kind: 'pdf', password: { kind: 'known' } }).text, /knows/);
-    assert.doesNotMatch(noticeOf({ kind: 'inside' }).text, /not encrypted|without encryption/i);
+    assert.doesNotMatch(noticeOf({ kind: 'inside' }).text, /not encrypted|unencrypted/i);
   });
 
   it('does without a subject, and with a long one', () => {

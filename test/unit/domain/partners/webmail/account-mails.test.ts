@@ -55,10 +55,10 @@ describe('the notice to a sender', () => {
       { address: 'pat@client.example', outcome: { kind: 'pdf', password: told('12345') } },
       { address: mia, outcome: { kind: 'webmail', password: told('67890') } },
     ]);
-    assert.ok(both.includes('next messages to this recipient') && both.includes('first sign-in'), both);
+    assert.ok(both.includes('future messages to this recipient') && both.includes('first sign in'), both);
     const mailbox = notice([{ address: mia, outcome: { kind: 'webmail', password: told('67890', true) } }]);
-    assert.ok(mailbox.includes('The old one does not work any more'), mailbox);
-    assert.ok(!mailbox.includes('Older messages') && !mailbox.includes('next messages'), mailbox);
+    assert.ok(mailbox.includes('The old one no longer works'), mailbox);
+    assert.ok(!mailbox.includes('Older messages') && !mailbox.includes('future messages'), mailbox);
   });
   it('does not say that a password is the same as last time to who never had one', () => {
     const text = notice([{ address: mia, outcome: { kind: 'webmail', password: { kind: 'given' } } }]);

@@ -23,7 +23,7 @@ it('a letter is marked as read when its sender will hear of it, not before', asy
   };
   const session = { id: 'one', mailbox: MAILBOX, network: '' };
   const calls = mailboxCalls(
-    { store, writeNote, taker: () => ({}) } as never,
+    { store, writeNote, receiver: () => ({}) } as never,
     session as never,
     new Map(),
     null as never,
@@ -53,7 +53,7 @@ it('a password that was chosen is told again at the next sign-in, as the same ch
   const notes: Note[] = [];
   const session = { id: 'one', mailbox: MAILBOX, network: '' };
   const parts = {
-    ...{ store, taker: () => ({}), failed: { succeeded: () => {} } },
+    ...{ store, receiver: () => ({}), failed: { succeeded: () => {} } },
     writeNote: (note: Note) => void notes.push(note),
   };
   const calls = mailboxCalls(parts as never, session as never, new Map(), null as never);
