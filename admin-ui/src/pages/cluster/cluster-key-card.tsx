@@ -24,12 +24,12 @@ export function ClusterKeyCard() {
     refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
   });
   if (!data) return null;
-  const { home, move, gateways, missing, surplus } = data;
-  const hasTokens = home === 'token' || gateways.some(({ token }) => token !== null);
+  const { home: store, move, gateways, missing, surplus } = data;
+  const hasTokens = store === 'token' || gateways.some(({ token }) => token !== null);
   return (
     <Card title={t('clusterKey.title')} gap="md">
       <BodyText>
-        {t('clusterKey.lead')} {t(`clusterKey.${home}`)}
+        {t('clusterKey.lead')} {t(`clusterKey.${store}`)}
       </BodyText>
       {move && (
         <BodyText role="status">
@@ -39,14 +39,14 @@ export function ClusterKeyCard() {
       )}
       {move?.problem && <Notice tone="warn">{t('clusterKey.waits', { problem: move.problem })}</Notice>}
       {!hasTokens && <Hint>{t('clusterKey.setUp')}</Hint>}
-      {hasTokens && <Missing missing={missing} isFirst={home === 'software' && !move} />}
+      {hasTokens && <Missing missing={missing} isFirst={store === 'software' && !move} />}
       {surplus.map(({ gateway, sha256 }) => (
         <div key={`${gateway} ${sha256}`}>
           <BodyText>{t('clusterKey.surplus', { gateway })}</BodyText>
           <Command text={`sealgate hsm distrust ${sha256}`} />
         </div>
       ))}
-      {hasTokens && !move && <Move to={home === 'token' ? 'software' : 'token'} missing={missing} />}
+      {hasTokens && !move && <Move to={store === 'token' ? 'software' : 'token'} missing={missing} />}
     </Card>
   );
 }

@@ -38,8 +38,8 @@ function RejectionsCard() {
   const { t } = useTranslation();
   const query = useQuery({
     queryKey: ['connection-rules', 'refused'],
-    queryFn: () => api.door.refused.query(),
-  }); // legacy name
+    queryFn: () => api.door.refused.query(), // legacy name
+  });
   return (
     <QueryResult query={query}>
       {(rows) => (

@@ -1,6 +1,6 @@
 /** The connection rules in their order. */
 import { Checkbox, Group, Textarea } from '@mantine/core';
-import { IconDoor } from '@tabler/icons-react';
+import { IconPlugConnected } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -29,7 +29,7 @@ export function RulesCard({ state }: CardProps) {
   return (
     <Surface title={t('connectionRules.rules')} aside={edit} flush>
       {state.rules.length === 0 && (
-        <EmptyState icon={<IconDoor />} title={t('connectionRules.none.title')}>
+        <EmptyState icon={<IconPlugConnected />} title={t('connectionRules.none.title')}>
           {t('connectionRules.none.text')}
         </EmptyState>
       )}
