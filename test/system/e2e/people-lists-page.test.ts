@@ -159,7 +159,7 @@ describe('directories on the page People', () => {
 
   it('are connected step by step with the keyboard, tested on the way', async () => {
     const { page } = stage;
-    await page.getByRole('button', { name: 'Connect directory' }).press('Enter');
+    await page.getByRole('button', { name: 'Connect directory', exact: true }).press('Enter');
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Name').fill('Factory');
     await dialog.getByLabel('Servers').first().fill('dc.branch.example.org');

@@ -87,7 +87,7 @@ describe('the page of the rules', () => {
     await page.getByRole('button', { name: 'Add rule at top' }).click();
     await page.getByLabel('Rule name').fill('The board on holidays');
     await page.getByLabel('Condition', { exact: true }).last().selectOption('time');
-    await page.getByLabel('Date lists').selectOption('holidays');
+    await page.getByRole('combobox', { name: 'Date lists' }).selectOption('holidays');
     await page.getByRole('button', { name: 'Add condition' }).click();
     await page.getByLabel('Condition', { exact: true }).last().selectOption('sender');
     await page.locator('input[aria-label="Addresses or domains"]').last().click();
