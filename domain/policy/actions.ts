@@ -5,18 +5,18 @@
 import { z } from 'zod';
 import { FIELD_NAME } from './conditions-about-mail.ts';
 
-const headerName = z.string().regex(FIELD_NAME, 'a header field name');
+const headerName = z.string().regex(FIELD_NAME, 'expected a header field name');
 /** A line break would begin a header field of its own. */
 const headerValue = z
   .string()
   .max(2000)
-  .regex(/^[^\r\n\0]*$/, 'no line breaks');
+  .regex(/^[^\r\n\0]*$/, 'line breaks are not allowed');
 const signMethod = z.enum(['smime', 'openpgp']);
 const method = z.enum(['smime', 'openpgp', 'pdf', 'webmail']);
 const mailbox = z
   .string()
   .max(320)
-  .regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
+  .regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'expected an email address');
 
 /** Of one action; a list of people is the mail server's matter. */
 const ADDRESSES_MAX = 20;
@@ -131,7 +131,7 @@ export function passOrderProblems(passes: readonly Pass[]): [number, string][] {
       .slice(0, index)
       .map(endOf)
       .find((end) => end !== null);
-    if (ended) return [[index, `this pass is never reached: '${ended}' before it ends the mail`]];
+    if (ended) return [[index, `this pass is never reached: an earlier '${ended}' ends processing`]];
     if (endOf(pass) === 'hold' && index > 0)
       return [
         [index, "'hold' keeps all copies back, those of the passes before it, too: make a rule of its own"],
@@ -140,7 +140,7 @@ export function passOrderProblems(passes: readonly Pass[]): [number, string][] {
       .slice(0, index)
       .filter((other) => other.deliverTo === pass.deliverTo && !isMoved(other) && !isMoved(pass))
       .some((other) => endOf(pass) === null && isClear(other) !== isClear(pass));
-    return twice ? [[index, 'the same address gets the mail encrypted and unencrypted']] : [];
+    return twice ? [[index, 'the same address would receive both an encrypted and an unencrypted copy']] : [];
   });
 }
 
@@ -155,13 +155,13 @@ export function passProblems(pass: Pass): string[] {
   );
   const ends = words.find((word) => SENDS_NOTHING.includes(word));
   return [
-    ...(alone && main.length > 1 ? [`'${alone}' must stand alone in its pass`] : []),
-    ...[...new Set(twice)].map((word) => `'${word}' stands twice`),
+    ...(alone && main.length > 1 ? [`'${alone}' must be the only action in its pass`] : []),
+    ...[...new Set(twice)].map((word) => `'${word}' appears twice`),
     // Else it would leave in clear, or not at all, by a rule that only wanted to tell of it.
     ...(main.length === 0
-      ? [`'${words[0]}' needs an action for the mail beside it, for example 'nothing'`]
+      ? [`'${words[0]}' must be combined with an action for the message, for example 'nothing'`]
       : []),
-    ...(ends && words.includes('forward') ? [`'forward' sends nothing beside '${ends}'`] : []),
+    ...(ends && words.includes('forward') ? [`'forward' has no effect together with '${ends}'`] : []),
     ...(isMoved(pass) && deliverTo !== undefined
       ? ["'deliverTo' and 'forward' with 'instead' exclude each other"]
       : []),

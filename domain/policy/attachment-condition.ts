@@ -15,24 +15,14 @@ interface Attachment {
   countOver?: number | undefined;
 }
 
-interface Texts {
-  readonly name: string;
-  readonly none: string;
-  readonly any: string;
-  readonly named: string;
-  readonly ofType: string;
-  readonly more_one: string;
-  readonly more_other: string;
-}
-
 /** The whole name counts, and none has a slash. */
 function nameDoubts(name: string): string[] {
   if (isRegExp(name)) return [];
   if (name.includes('/'))
     return [
-      `'${name}' can never be the name of a file: a regular expression begins and ends with a slash, as '/salary/'`,
+      `'${name}' cannot match a file name: a regular expression must begin and end with a slash, as in '/salary/'`,
     ];
-  return /^\.\w+$/.test(name) ? [`'${name}' is no name of a file: write '*${name}'`] : [];
+  return /^\.\w+$/.test(name) ? [`'${name}' is not a complete file name: use '*${name}'`] : [];
 }
 
 /** Whether the attachments, as far as they can be inspected, leave open what some attachment condition answers. */
@@ -75,7 +65,7 @@ function filesTest(
   };
 }
 
-export const attachment: ConditionRow<Attachment, Texts> = {
+export const attachment: ConditionRow<Attachment> = {
   since: 1,
   schema: z.strictObject({
     any: z.boolean().optional(),
@@ -102,37 +92,8 @@ export const attachment: ConditionRow<Attachment, Texts> = {
     ...(name === '' || isList(name, lists) ? [] : nameDoubts(name)),
     ...(type === '' || isRegExp(type) || isList(type, lists) || /^[^/]+\/|^[^/]*\*/.test(type)
       ? []
-      : [`'${type}' can never match a type, such as 'application/pdf' or 'image/*'`]),
+      : [`'${type}' cannot match a media type such as 'application/pdf' or 'image/*'`]),
   ],
   field: { type: 'attachment' },
   begin: { any: true },
-  texts: {
-    en: {
-      name: 'Attachment',
-      none: 'it has no attachment',
-      any: 'it has an attachment',
-      named: 'an attachment is named {{value}}',
-      ofType: 'an attachment is of type {{value}}',
-      more_one: 'it has more than {{count}} attachment',
-      more_other: 'it has more than {{count}} attachments',
-    },
-    de: {
-      name: 'Anhang',
-      none: 'sie hat keinen Anhang',
-      any: 'sie hat einen Anhang',
-      named: 'ein Anhang heißt {{value}}',
-      ofType: 'ein Anhang ist vom Typ {{value}}',
-      more_one: 'sie hat mehr als {{count}} Anhang',
-      more_other: 'sie hat mehr als {{count}} Anhänge',
-    },
-    nl: {
-      name: 'Bijlage',
-      none: 'de mail heeft geen bijlage',
-      any: 'de mail heeft een bijlage',
-      named: 'een bijlage heet {{value}}',
-      ofType: 'een bijlage is van het type {{value}}',
-      more_one: 'de mail heeft meer dan {{count}} bijlage',
-      more_other: 'de mail heeft meer dan {{count}} bijlagen',
-    },
-  },
 };

@@ -21,7 +21,7 @@ export const CONDITION_KINDS = {
 };
 type Kinds = typeof CONDITION_KINDS;
 type Kind = keyof Kinds;
-type Row = ConditionRow<unknown, { readonly name: string }>;
+type Row = ConditionRow<unknown>;
 type Asked<R> = R extends { readonly schema: z.ZodType<infer Value> } ? Value : never;
 
 /** Exactly one kind and what it asks, as `{ direction: 'outgoing' }`. */

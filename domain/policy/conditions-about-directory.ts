@@ -1,7 +1,7 @@
 /** Conditions about what the directory of people says of sender and recipient. */
 import { z } from 'zod';
 import { attributeName } from '#domain/users/attribute-names.ts';
-import { type ConditionRow, type Says, text } from './condition-row.ts';
+import { type ConditionRow, text } from './condition-row.ts';
 import { type MailFacts, type PersonFacts, type RecipientFacts, UNLISTED } from './facts.ts';
 import { askedProblems, compileAsked, type NamedLists } from './named-lists.ts';
 
@@ -19,11 +19,6 @@ interface AskedGroup {
   is: string | string[];
 }
 
-/** `of` names each side in the sentence and in the select. */
-interface DirectoryTexts extends Says {
-  readonly of: Readonly<Record<Who, string>>;
-}
-
 const patterns = z.union([text, z.array(text).min(1)]);
 
 export const personOf = (of: Who, mail: MailFacts, recipient: RecipientFacts): PersonFacts =>
@@ -39,7 +34,7 @@ function valuesOf(attributes: PersonFacts['attributes'], asked: string): readonl
 
 /** With a word about what a directory has not said. */
 function seen(values: readonly string[], { unknown }: PersonFacts): string {
-  const silent = unknown ? [`not all is known: the directory ${unknown.directory} has not said it`] : [];
+  const silent = unknown ? [`incomplete: no response from the directory ${unknown.directory}`] : [];
   return [...(values.length > 0 ? [values.join(', ')] : []), ...silent].join('; ');
 }
 
@@ -47,7 +42,7 @@ function seen(values: readonly string[], { unknown }: PersonFacts): string {
 const idle = (asked: string | readonly string[], values: readonly string[], lists: NamedLists): string[] =>
   [asked].flat().filter((pattern) => !values.some(compileAsked(pattern, 'text', lists)));
 
-const attribute: ConditionRow<AskedAttribute, DirectoryTexts> = {
+const attribute: ConditionRow<AskedAttribute> = {
   since: 2,
   schema: z.strictObject({ of: z.enum(WHO), name: text, matches: patterns }),
   test: ({ of, name, matches }, { lists }) => {
@@ -62,33 +57,16 @@ const attribute: ConditionRow<AskedAttribute, DirectoryTexts> = {
   doubts: ({ name, matches }, { lists }, people) => {
     if (people === null) return [];
     const values = valuesOf(people.attributes, name);
-    if (values.length === 0) return [`nobody in the directory of people has an attribute '${name}'`];
+    if (values.length === 0) return [`no user has the attribute '${name}'`];
     return idle(matches, values, lists).map(
-      (pattern) => `nobody in the directory of people has '${pattern}' as ${attributeName(name)}`,
+      (pattern) => `no user's ${attributeName(name)} matches '${pattern}'`,
     );
   },
   field: { type: 'attribute' },
   begin: { of: 'sender', name: 'department', matches: '*' },
-  texts: {
-    en: {
-      name: 'Attribute of a person',
-      of: { sender: 'the sender', recipient: 'the recipient' },
-      says: '{{name}} of {{who}} is {{value}}',
-    },
-    de: {
-      name: 'Merkmal einer Person',
-      of: { sender: 'des Absenders', recipient: 'des Empfängers' },
-      says: '{{name}} {{who}} ist {{value}}',
-    },
-    nl: {
-      name: 'Kenmerk van een persoon',
-      of: { sender: 'de afzender', recipient: 'de ontvanger' },
-      says: '{{name}} van {{who}} is {{value}}',
-    },
-  },
 };
 
-const group: ConditionRow<AskedGroup, DirectoryTexts> = {
+const group: ConditionRow<AskedGroup> = {
   since: 2,
   schema: z.strictObject({ of: z.enum(WHO), is: patterns }),
   test: ({ of, is }, { lists }) => {
@@ -103,28 +81,9 @@ const group: ConditionRow<AskedGroup, DirectoryTexts> = {
   doubts: ({ is }, { lists }, people) =>
     people === null
       ? []
-      : idle(is, people.groups, lists).map(
-          (pattern) => `nobody in the directory of people is in a group '${pattern}'`,
-        ),
+      : idle(is, people.groups, lists).map((pattern) => `no user is in a group that matches '${pattern}'`),
   field: { type: 'group' },
   begin: { of: 'sender', is: '*' },
-  texts: {
-    en: {
-      name: 'Group of a person',
-      of: { sender: 'the sender', recipient: 'the recipient' },
-      says: '{{who}} is in the group {{value}}',
-    },
-    de: {
-      name: 'Gruppe einer Person',
-      of: { sender: 'der Absender', recipient: 'der Empfänger' },
-      says: '{{who}} ist in der Gruppe {{value}}',
-    },
-    nl: {
-      name: 'Groep van een persoon',
-      of: { sender: 'de afzender', recipient: 'de ontvanger' },
-      says: '{{who}} zit in de groep {{value}}',
-    },
-  },
 };
 
 export const ABOUT_DIRECTORY = { attribute, group } as const;

@@ -27,6 +27,6 @@ export function coverageGaps({ rules }: { readonly rules: readonly Rule[] }): Co
 /** For the command line. */
 export function gapWords({ direction, covered }: CoverageGap): string {
   return covered === 'none'
-    ? `There is no rule for ${direction} mail. All of it goes back to its senders.`
-    : `The rules do not cover all ${direction} mail. A mail that fits no rule goes back to its sender.`;
+    ? `There is no rule for ${direction} mail. All of it will be bounced.`
+    : `The rules do not cover all ${direction} mail. Messages that match no rule will be bounced.`;
 }

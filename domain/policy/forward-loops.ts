@@ -23,7 +23,7 @@ export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleBoo
       if (!last || last.to !== start) continue;
       const path = `rules.${last.rule}.passes.0.deliverTo`;
       const stations = [start, ...way.map(({ to }) => to)].join(' → ');
-      told.set(path, { path, message: `mail goes in circles and reaches nobody: ${stations}` });
+      told.set(path, { path, message: `these rules form a delivery loop: ${stations}` });
     }
   return [...told.values()].slice(0, 1); // The other rules of the circle would say the same.
 }

@@ -48,8 +48,8 @@ export function commandDoubts(given: WrittenCommands): { readonly path: string; 
         ];
       const message =
         wordsInBraces(`{${word}}`)[0] !== word
-          ? `'${written}' can never be a command: write the word without braces, at most 60 characters`
-          : other !== undefined && `{${word}} is also the command '${other}': it gives both`;
+          ? `'${written}' is not a valid command: use at most 60 characters, without braces`
+          : other !== undefined && `{${word}} also belongs to the command '${other}', so it triggers both`;
       return message ? [{ path: `commands.${command}`, message }] : [];
     }),
   );

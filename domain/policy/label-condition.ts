@@ -14,9 +14,4 @@ export const label: ConditionRow<string | string[]> = {
   problems: (asked, { lists }) => askedProblems(asked, 'text', lists),
   field: { type: 'texts' },
   begin: 'Confidential',
-  texts: {
-    en: { name: 'Sensitivity label', says: 'its label is {{value}}' },
-    de: { name: 'Vertraulichkeitsbezeichnung', says: 'ihre Bezeichnung ist {{value}}' },
-    nl: { name: 'Gevoeligheidslabel', says: 'het label is {{value}}' },
-  },
 };

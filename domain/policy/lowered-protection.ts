@@ -30,7 +30,7 @@ export function loweredProtections(rules: readonly Rule[]): RuleBookProblem[] {
         const other = nextRule(rules, index, protects ? given : without, !protects, rule);
         if (!other) continue;
         const [weak, strong] = protects ? [other, rule] : [rule, other];
-        const message = `the command '${command}' would take away a protection, and is not obeyed then: '${strong.name}' decides, not '${weak.name}'`;
+        const message = `the command '${command}' would remove protection and is ignored in that case: '${strong.name}' applies instead of '${weak.name}'`;
         told.set(`${index} ${command}`, { path: `rules.${index}.when`, message });
       }
     }

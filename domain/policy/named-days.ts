@@ -8,7 +8,7 @@ import { isDate } from './local-time.ts';
 const ENTRIES_MAX = 2000; // The holidays of a century.
 
 export const namedDaysSchema = z.record(
-  z.string().regex(/^[a-z][a-z0-9_-]{0,59}$/, 'a name in small letters, digits, - and _'),
+  z.string().regex(/^[a-z][a-z0-9_-]{0,59}$/, 'use only lower-case letters, digits, - and _'),
   z.array(z.string().min(1).max(100)).min(1).max(ENTRIES_MAX),
 );
 
@@ -21,13 +21,13 @@ const isYearly = (text: string): boolean => /^\d\d-\d\d$/.test(text) && isDate(`
 function dayProblem(written: string): string | null {
   const [, first, last] = RANGE.exec(written) ?? [];
   if (first === undefined || last === undefined)
-    return isDate(written) || isYearly(written) ? null : `'${written}' is no day: ${FORMS}`;
+    return isDate(written) || isYearly(written) ? null : `'${written}' is not a valid date: ${FORMS}`;
   const wrong = [first, last].find((day) => !isDate(day));
-  if (wrong !== undefined) return `'${wrong}' is no day: ${FORMS}`;
+  if (wrong !== undefined) return `'${wrong}' is not a valid date: ${FORMS}`;
   return first <= last ? null : `'${written}' ends before it begins`;
 }
 
-const FORMS = 'write 2026-12-25, 12-25 for each year, or 2026-12-24 to 2027-01-06';
+const FORMS = 'use 2026-12-25, 12-25 for every year, or 2026-12-24 to 2027-01-06';
 
 export const namedDayProblems = (days: NamedDays): { readonly path: string; readonly message: string }[] =>
   Object.entries(days).flatMap(([name, written]) =>

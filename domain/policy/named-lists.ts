@@ -13,7 +13,7 @@ const ENTRIES_MAX = 50_000; // Short addresses that fit into a book.
 const NAME = /^[a-z][a-z0-9_-]{0,59}$/;
 
 export const listsSchema = z.record(
-  z.string().regex(NAME, 'a name in small letters, digits, - and _'),
+  z.string().regex(NAME, 'use only lower-case letters, digits, - and _'),
   z.array(z.string().min(1).max(1000)).min(1).max(ENTRIES_MAX),
 );
 
@@ -118,7 +118,7 @@ export function askedProblems(
   const { names, own } = askedOf(written, compared, lists);
   const unknown = names.filter((name) => !Object.hasOwn(lists.written, name));
   return [
-    ...unknown.map((name) => `there is no list '${name}'`),
+    ...unknown.map((name) => `unknown list '${name}'`),
     ...(compared === 'part' ? [] : regExpProblems(own)),
   ];
 }
@@ -142,7 +142,7 @@ export function quoteDoubts(written: string, compared: 'text' | 'part', lists: N
     .slice(0, DOUBTS_MAX)
     .map(
       (text) =>
-        `${text}: the mail must have these quotation marks, too; if that is not meant, leave them out`,
+        `${text}: the quotation marks are part of the text to match; remove them if that is not intended`,
     );
 }
 
@@ -164,4 +164,4 @@ export function listProblems(written: WrittenLists): { readonly path: string; re
 }
 
 const nestedProblem = (entry: string): string | null =>
-  WHOLE_TEXT.test(entry) ? 'a list cannot stand in another one: name both in the condition' : null;
+  WHOLE_TEXT.test(entry) ? 'lists cannot be nested: name both in the condition' : null;

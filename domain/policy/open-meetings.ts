@@ -18,6 +18,6 @@ export function openMeetings(
   if (demanding.length === 0) return [];
   const named = demanding.slice(0, NAMED_MAX).map(({ name }) => `'${name}'`);
   const more = demanding.length > NAMED_MAX ? ` and ${demanding.length - NAMED_MAX} more` : '';
-  const message = `meeting requests leave without encryption, also by ${named.join(', ')}${more}`;
+  const message = `meeting requests are sent unencrypted, even under ${named.join(', ')}${more}`;
   return [{ path: 'meetingRequests', message }];
 }

@@ -60,7 +60,7 @@ function marked(value: unknown): unknown {
       return markedObject(value);
     default: {
       const answers = answersOf.get(value as object);
-      if (!answers) throw new TypeError(`${typeof value} has no text`);
+      if (!answers) throw new TypeError(`cannot serialise a ${typeof value}`);
       return { $byName: [...answers].map(marked) };
     }
   }
@@ -121,7 +121,7 @@ function unmarked(value: unknown): unknown {
     case '$byName':
       return recordedFunction(new Map(unmarked(content) as [string, unknown][]));
     default:
-      throw new TypeError(`no facts: ${mark}`);
+      throw new TypeError(`unknown type marker: ${mark}`);
   }
 }
 

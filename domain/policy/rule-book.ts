@@ -93,7 +93,7 @@ function sizeProblems(book: RuleBook): RuleBookProblem[] {
   return [
     {
       path: 'lists',
-      message: `all rules and lists have ${kilobytes} KB; ${BOOK_BYTES_MAX / 1000} KB are possible`,
+      message: `the rules and lists total ${kilobytes} KB; the limit is ${BOOK_BYTES_MAX / 1000} KB`,
     },
   ];
 }
@@ -111,7 +111,7 @@ function ruleProblems(rule: Rule, index: number, names: BookNames, isNamedTwice:
   const problems: RuleBookProblem[] = [];
   const at = (path: string, message: string): void =>
     void problems.push({ path: `rules.${index}.${path}`, message });
-  if (isNamedTwice) at('name', `the name '${rule.name}' stands twice`);
+  if (isNamedTwice) at('name', `the name '${rule.name}' is used twice`);
   for (const { path, message } of conditionProblems(rule.when, names)) at(`when${path}`, message);
   rule.passes.forEach((pass, p) => {
     for (const message of passProblems(pass)) at(`passes.${p}.actions`, message);

@@ -18,9 +18,9 @@ export function schemaProblems(issue: Issue, input: unknown, above: readonly Ste
   const problem = (message: string): RuleBookProblem[] => [{ path: path.join('.'), message }];
   const last = path.at(-1);
   if (last === 'otherwise' && (value === undefined || value === null))
-    return problem('say what happens when no method is possible: back-to-sender, hold or clear');
+    return problem('specify what happens when no method is possible: back-to-sender, hold or clear');
   if (issue.code !== 'invalid_union') return problem(valueProblem(issue, value));
-  if (last === 'do') return problem(`there is no action '${String(value)}'`);
+  if (last === 'do') return problem(`unknown action '${String(value)}'`);
   if (last === 'sender' || last === 'recipient')
     return problem('an address or a list of addresses is expected');
   const asText = issue.errors.find(([error]) => error?.path.length === 0 && isNoText(error));
@@ -35,13 +35,13 @@ export function schemaProblems(issue: Issue, input: unknown, above: readonly Ste
   if (first === undefined) return problem('the condition is missing');
   if (second !== undefined) {
     const both = `'${first}' and '${second}' are two conditions`;
-    return problem(`${both}: put each in a line of its own, behind a hyphen, under \`all:\` or \`any:\``);
+    return problem(`${both}: make each a separate list item under \`all:\` or \`any:\``);
   }
   // The schema of the condition with this name is the one that does not call the name unknown.
   const meant = issue.errors.find(
     (errors) => !errors.some((e) => e.code === 'unrecognized_keys' && e.path.length === 0),
   );
-  if (!meant) return problem(`there is no condition '${first}'`);
+  if (!meant) return problem(`unknown condition '${first}'`);
   return meant.flatMap((inner) => schemaProblems(inner, input, path));
 }
 

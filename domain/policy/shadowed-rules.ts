@@ -32,7 +32,7 @@ export function shadowedRules(rules: readonly Rule[]): RuleBookProblem[] {
     return [
       {
         path: `rules.${index}.when`,
-        message: `this rule is never asked: '${found.name}' before it always decides`,
+        message: `this rule is never reached: the earlier rule '${found.name}' always matches first`,
       },
     ];
   });

@@ -21,14 +21,6 @@ interface Time {
   zone: string;
 }
 
-interface Texts {
-  readonly name: string;
-  readonly says: string;
-  readonly days: string;
-  readonly from: string;
-  readonly until: string;
-}
-
 interface Range {
   readonly begin: number;
   readonly end: number;
@@ -58,18 +50,22 @@ const ALL_DAY: Range = { begin: 0, end: MINUTES_A_DAY };
 function problemsOf({ zone, hours, days, from, until, weekdays }: Time, names: BookNames): string[] {
   const dates = [from, until].filter((date) => date !== undefined);
   return [
-    ...(isTimeZone(zone) ? [] : [`there is no time zone '${zone}': write Europe/Berlin, for example`]),
-    ...(hours === undefined || rangeOf(hours) ? [] : [`'${hours}' are no hours: write 08:00-18:00`]),
-    ...(days === undefined || Object.hasOwn(names.days, days) ? [] : [`no days '${days}' are defined`]),
-    ...dates.filter((date) => !isDate(date)).map((date) => `'${date}' is no day: write 2026-12-24`),
-    ...(from !== undefined && until !== undefined && from > until ? ['it ends before it begins'] : []),
+    ...(isTimeZone(zone) ? [] : [`unknown time zone '${zone}': use a name such as Europe/Berlin`]),
+    ...(hours === undefined || rangeOf(hours)
+      ? []
+      : [`'${hours}' is not a valid time range: use the form 08:00-18:00`]),
+    ...(days === undefined || Object.hasOwn(names.days, days) ? [] : [`unknown date list '${days}'`]),
+    ...dates
+      .filter((date) => !isDate(date))
+      .map((date) => `'${date}' is not a valid date: use the form 2026-12-24`),
+    ...(from !== undefined && until !== undefined && from > until ? ['the range ends before it begins'] : []),
     ...((weekdays ?? hours ?? days ?? from ?? until) === undefined
       ? ['weekdays, hours, days, from or until is missing']
       : []),
   ];
 }
 
-export const time: ConditionRow<Time, Texts> = {
+export const time: ConditionRow<Time> = {
   since: 2,
   schema: z.strictObject({
     weekdays: z.array(z.enum(WEEKDAYS)).min(1).optional(),
@@ -101,27 +97,4 @@ export const time: ConditionRow<Time, Texts> = {
   problems: problemsOf,
   field: { type: 'time', weekdays: WEEKDAYS },
   begin: { weekdays: ['sat', 'sun'], zone: 'Europe/Berlin' },
-  texts: {
-    en: {
-      name: 'Time of arrival',
-      says: 'it comes in {{value}}',
-      days: 'on the days “{{value}}”',
-      from: 'from {{value}}',
-      until: 'until {{value}}',
-    },
-    de: {
-      name: 'Zeit des Eingangs',
-      says: 'sie kommt an: {{value}}',
-      days: 'an den Tagen „{{value}}“',
-      from: 'ab {{value}}',
-      until: 'bis {{value}}',
-    },
-    nl: {
-      name: 'Tijd van binnenkomst',
-      says: 'de mail komt binnen: {{value}}',
-      days: 'op de dagen ‘{{value}}’',
-      from: 'vanaf {{value}}',
-      until: 'tot en met {{value}}',
-    },
-  },
 };

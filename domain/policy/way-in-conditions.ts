@@ -10,11 +10,6 @@ export const listener: ConditionRow<string> = {
   sees: (mail) => mail.listener,
   field: { type: 'text' },
   begin: 'inside',
-  texts: {
-    en: { name: 'Came in at', says: 'it came in at “{{value}}”' },
-    de: { name: 'Kam an bei', says: 'sie kam an bei „{{value}}“' },
-    nl: { name: 'Kwam binnen bij', says: 'de mail kwam binnen bij ‘{{value}}’' },
-  },
 };
 
 export const submittedBy: ConditionRow<string> = {
@@ -27,9 +22,4 @@ export const submittedBy: ConditionRow<string> = {
   sees: (mail) => mail.submittedBy ?? '',
   field: { type: 'text' },
   begin: 'scanner',
-  texts: {
-    en: { name: 'Device or relay', says: 'the device “{{value}}” brought it' },
-    de: { name: 'Gerät oder Relay', says: 'das Gerät „{{value}}“ hat sie gebracht' },
-    nl: { name: 'Apparaat of relay', says: 'het apparaat ‘{{value}}’ heeft de mail gebracht' },
-  },
 };

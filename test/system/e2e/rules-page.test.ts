@@ -33,7 +33,7 @@ describe('the page of the rules', () => {
     await accessible('rule editor');
     await shot('rule-editor');
     await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText("'hold' must stand alone in its pass").first().waitFor();
+    await page.getByText("'hold' must be the only action in its pass").first().waitFor();
     await page.getByRole('button', { name: 'Remove action' }).last().click();
     await page.getByText('Source (YAML)').click();
     await page.getByLabel('Source (YAML)').last().waitFor();
@@ -58,7 +58,7 @@ describe('the page of the rules', () => {
     assert.equal(web.state.commands.at(-1)?.by.reason, 'the board asked for it');
     await page.getByRole('tab', { name: 'Test a message' }).click();
     await page.getByLabel('Recipients').fill('petra@partner.example');
-    await page.getByLabel('Time of arrival').fill('2026-12-24T18:00');
+    await page.getByLabel('Arrival time').fill('2026-12-24T18:00');
     await page.getByRole('button', { name: 'Run test' }).click();
     await page.getByText('Encrypted and signed with S/MIME').waitFor();
     await page.getByText('Found: outgoing').last().waitFor();

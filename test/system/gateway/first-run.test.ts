@@ -163,7 +163,10 @@ describe('the first run of a try-out that stays one', () => {
     const mailServer = { kind: 'postfix', ...server, peers: ['127.0.0.1'] };
     const loop = { mailServer, nextHop: { kind: 'relay', ...server }, listen: null };
     await admin.change('setup.answer', { answers: loop });
-    await assert.rejects(admin.change('setup.carryOut', { leaveTryOut: true, reason: 'now' }), /in circles/);
+    await assert.rejects(
+      admin.change('setup.carryOut', { leaveTryOut: true, reason: 'now' }),
+      /delivery loop/,
+    );
   });
 });
 

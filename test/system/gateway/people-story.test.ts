@@ -249,7 +249,10 @@ describe('a directory that is asked when a mail needs it', () => {
     );
     assert.ok(!gateway.delivered.some(({ text }) => text.includes('Subject: in doubt')));
     const told = await sealgate('people', 'show', 'zoe@example.org');
-    assert.deepEqual([told.code, /not all is known: the directory Office/.test(told.out)], [1, true]);
+    assert.deepEqual(
+      [told.code, /incomplete: no response from the directory Office/.test(told.out)],
+      [1, true],
+    );
     await set(slapd.url, {});
     const arrived = await gateway.arrival(bob, ({ text }) => text.includes('Subject: in doubt'));
     assert.match(arrived.text, /smime-type=enveloped-data/);

@@ -1,9 +1,13 @@
 /** What holds for every kind of condition, those to come too. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
 import { readRuleBook } from '#domain/policy/rule-book.ts';
+import de from '#locales/de/conditions.json' with { type: 'json' };
+import en from '#locales/en/conditions.json' with { type: 'json' };
+import nl from '#locales/nl/conditions.json' with { type: 'json' };
 
 const placesIn = (texts: object): [string, string[]][] =>
   Object.entries(texts).flatMap(([name, told]): [string, string[]][] =>
@@ -13,9 +17,10 @@ const placesIn = (texts: object): [string, string[]][] =>
   );
 
 describe('each kind of condition', () => {
-  for (const [kind, { begin, texts }] of Object.entries(CONDITION_KINDS)) {
+  for (const [kind, { begin }] of Object.entries(CONDITION_KINDS)) {
     it(`${kind}: has the same places to fill in every language, and begins with what it may ask`, () => {
-      for (const own of Object.values(texts)) assert.deepEqual(placesIn(own), placesIn(texts.en));
+      const key = kind as keyof typeof CONDITION_KINDS;
+      for (const own of [de, nl]) assert.deepEqual(placesIn(own[key]), placesIn(en[key]));
       // What the operator has to say himself is empty at first.
       if (begin === '' || (Array.isArray(begin) && begin.length === 0)) return;
       const rule = { name: 'x', when: { [kind]: begin }, passes: [{ actions: [{ do: 'hold' }] }] };

@@ -31,14 +31,14 @@ describe('a draft is refused', () => {
     const circle = [to('a', 'a@example.org', 'b@example.org'), to('b', 'b@example.org', 'a@example.org')];
     assert.match(
       problemsOf(circle),
-      /^rules\.\d\.passes\.0\.deliverTo: mail goes in circles.*: b@.* → a@.* → b@/,
+      /^rules\.\d\.passes\.0\.deliverTo: these rules form a delivery loop: b@.* → a@.* → b@/,
     );
     const three = [
       to('all', '*@old.example.org', 'c@example.org'),
       to('c', 'C@example.org', 'd@example.org'),
       to('d', 'list:d', 'x@old.example.org'),
     ];
-    assert.match(problemsOf(three, { lists: { d: ['d@example.org'] } }), /in circles/);
+    assert.match(problemsOf(three, { lists: { d: ['d@example.org'] } }), /delivery loop/);
     // It ends with somebody.
     assert.equal(problemsOf(three.slice(0, 2)), '');
     assert.equal(
@@ -54,10 +54,10 @@ describe('a draft is refused', () => {
     const archive = { deliverTo: 'archive@example.org', actions: clear };
     assert.match(
       of({ actions: [{ do: 'delete' }] }, archive),
-      /passes\.1: this pass is never reached: 'delete'/,
+      /passes\.1: this pass is never reached: an earlier 'delete'/,
     );
     assert.match(of(archive, { actions: [{ do: 'hold' }] }), /passes\.1: 'hold' keeps all copies back/);
-    assert.match(of({ actions: clear }, { actions: encrypt }), /passes\.1: the same address gets/);
+    assert.match(of({ actions: clear }, { actions: encrypt }), /passes\.1: the same address would receive/);
     assert.equal(of(archive, { actions: encrypt }), '');
     assert.equal(of(archive, { actions: [{ do: 'delete' }] }), '');
   });
@@ -66,7 +66,7 @@ describe('a draft is refused', () => {
     const of = (otherwise: object): string =>
       problemsOf([rule('x', out, [{ do: 'encrypt', methods: ['smime'], ...otherwise }])]);
     for (const empty of [{}, { otherwise: null }])
-      assert.match(of(empty), /otherwise: say what happens when no method/);
+      assert.match(of(empty), /otherwise: specify what happens when no method/);
     assert.match(
       problemsOf([rule('x', out, [{ do: 'encrypt', methods: [], otherwise: 'hold' }])]),
       /methods: is empty/,
@@ -77,7 +77,7 @@ describe('a draft is refused', () => {
     const many = Array.from({ length: 30_000 }, (_, i) => `some-long-name-of-a-person-${i}@example.org`);
     assert.match(
       problemsOf([], { lists: { many } }),
-      /^lists: all rules and lists have \d+ KB; 900 KB are possible/,
+      /^lists: the rules and lists total \d+ KB; the limit is 900 KB/,
     );
   });
 });
@@ -88,11 +88,11 @@ describe('a doubt is told', () => {
       doubtsOf(conditions.map((when, i) => rule(`r${i}`, when)));
     assert.match(
       shadowed(out, { all: [out, { isSigned: true }] }),
-      /^rules\.1\.when: .* 'r0' before it always/,
+      /^rules\.1\.when: .* 'r0' always matches first/,
     );
     assert.match(
       shadowed({ sender: 'a.example' }, { all: [out, { sender: 'a.example' }] }),
-      /never asked: 'r0'/,
+      /never reached: the earlier rule 'r0'/,
     );
     const all = [out, { direction: 'incoming' }, { direction: 'internal' }];
     assert.match(shadowed(...all, { always: true }), /^rules\.3\.when/);
@@ -109,14 +109,14 @@ describe('a doubt is told', () => {
     const rest = rule('Outgoing', out, encrypt);
     assert.match(
       told(rule('Plain', { all: [out, asked] }), rest),
-      /^rules\.0\.when: the command 'plain' would take away a protection, and is not obeyed then: 'Outgoing' decides, not 'Plain'$/,
+      /^rules\.0\.when: the command 'plain' would remove protection and is ignored in that case: 'Outgoing' applies instead of 'Plain'$/,
     );
     // A rule for some mail only counts as well.
     const bank = rule('Bank', { recipient: 'bank.example' }, encrypt);
-    assert.match(told(rule('Plain', asked), bank, rule('rest', { always: true })), /: 'Bank' decides/);
+    assert.match(told(rule('Plain', asked), bank, rule('rest', { always: true })), /: 'Bank' applies/);
     assert.match(
       told(rule('Held', { not: asked }, [{ do: 'hold' }]), rule('rest', { always: true })),
-      /: 'Held' decides/,
+      /: 'Held' applies/,
     );
     assert.equal(told(rule('Secure', asked, encrypt), rule('rest', { always: true })), '');
     assert.equal(told(rule('Plain', { all: [{ direction: 'internal' }, asked] }), rest), '');
@@ -127,17 +127,17 @@ describe('a doubt is told', () => {
     const told = (meetingRequests: string, action: object): string =>
       doubtsOf([rule('Board', out, [action])], { meetingRequests });
     const demanded = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
-    assert.match(told('signed', demanded), /^meetingRequests: .*without encryption, also by 'Board'$/);
+    assert.match(told('signed', demanded), /^meetingRequests: .*unencrypted, even under 'Board'$/);
     assert.equal(told('encrypted', demanded), '');
     assert.equal(told('untouched', { ...demanded, otherwise: 'clear' }), '');
   });
 
   it('about commands that nobody can write, or that mean two things', () => {
     const told = (commands: object): string => doubtsOf([], { commands });
-    assert.match(told({ secure: '{secure}' }), /^commands\.secure: '\{secure\}' can never be a command/);
+    assert.match(told({ secure: '{secure}' }), /^commands\.secure: '\{secure\}' is not a valid command/);
     assert.match(
       told({ secure: ['sicher', 'x'], open: 'Sicher' }),
-      /\{sicher\} is also the command 'secure'/,
+      /\{sicher\} also belongs to the command 'secure'/,
     );
     assert.equal(told({ secure: ['secure', 'sicher', 'veilig'] }), '');
   });

@@ -71,17 +71,17 @@ describe('a list', () => {
   it('that is not there, or is empty, is refused with its place', () => {
     assert.equal(
       refusal({ any: [{ sender: 'list:bord' }] }, { lists }),
-      "rules.0.when.any.0: there is no list 'bord'",
+      "rules.0.when.any.0: unknown list 'bord'",
     );
-    assert.match(refusal({ sender: ['a@example.org', 'list:board'] }), /there is no list 'board'/);
-    assert.match(refusal({ subjectContains: 'list:x' }, { lists }), /no list 'x'/);
-    assert.match(refusal({ header: { name: 'X', matches: 'list:x' } }, { lists }), /no list 'x'/);
+    assert.match(refusal({ sender: ['a@example.org', 'list:board'] }), /unknown list 'board'/);
+    assert.match(refusal({ subjectContains: 'list:x' }, { lists }), /unknown list 'x'/);
+    assert.match(refusal({ header: { name: 'X', matches: 'list:x' } }, { lists }), /unknown list 'x'/);
     assert.equal(refusal({ always: true }, { lists: { board: [] } }), 'lists.board: is empty');
     assert.match(refusal({ always: true }, { lists: { 'The board': ['a'] } }), /^lists\.The board: /);
     assert.match(refusal({ always: true }, { lists: { a: ['x', '/(/'] } }), /^lists\.a\.1: .*not a regular/);
     assert.match(
       refusal({ always: true }, { lists: { a: ['list:b'], b: ['x'] } }),
-      /^lists\.a\.0: a list cannot/,
+      /^lists\.a\.0: lists cannot be nested/,
     );
   });
 

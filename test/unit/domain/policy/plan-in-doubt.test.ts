@@ -138,7 +138,7 @@ describe('a person whom a silent directory knows', () => {
   it('is told as such to who asks why, and decides the same in a replay', () => {
     const person = unknown();
     const [asked] = explainRules(book(ENCRYPTS).book, { ...mail, senderPerson: person }, partner);
-    assert.match(JSON.stringify(asked?.when), /the directory office has not said it/);
+    assert.match(JSON.stringify(asked?.when), /no response from the directory office/);
     const { view, plans } = decideWatched(() => book(ENCRYPTS), viewOf(person), []);
     const record = decisionIn(decisionText({ view, plans } as unknown as DecisionRecord));
     assert.deepEqual(

@@ -330,15 +330,18 @@ describe('a rule book that is wrong', () => {
   it('is refused with the place and the reason', () => {
     assert.match(
       problemsOf(rule({ command: 'gone' }, [{ do: 'hold' }])),
-      /rules\.0\.when: no command 'gone'/,
+      /rules\.0\.when: unknown command 'gone'/,
     );
-    assert.match(problemsOf(rule({ always: true }, [{ do: 'hold' }, { do: 'sign' }])), /must stand alone/);
+    assert.match(
+      problemsOf(rule({ always: true }, [{ do: 'hold' }, { do: 'sign' }])),
+      /must be the only action/,
+    );
     assert.match(problemsOf(rule({ recipient: '/(a+)+$/' }, [{ do: 'hold' }])), /repetition/);
     assert.match(problemsOf(rule({ recipient: '/(/' }, [{ do: 'hold' }])), /not a regular expression/);
     assert.match(problemsOf(rule({ recipient: '/a{99999}/' }, [{ do: 'hold' }])), /too many repetitions/);
     assert.match(problemsOf(rule({ always: true }, [{ do: 'encrypt', methods: ['smime'] }])), /otherwise/);
     const crlf = { do: 'addHeader', name: 'X-A', value: 'a\r\nBcc: x' };
-    assert.match(problemsOf(rule({ always: true }, [crlf])), /no line breaks/);
+    assert.match(problemsOf(rule({ always: true }, [crlf])), /line breaks are not allowed/);
     assert.match(problemsOf({ version: 2, rules: [] }), /version/);
   });
 
@@ -348,15 +351,15 @@ describe('a rule book that is wrong', () => {
       return 'book' in read ? read.doubts.map((d) => `${d.path}: ${d.message}`).join() : 'refused';
     };
     assert.match(of({ sender: 'Jo Doe' }), /^rules\.0\.when\.all\.0: 'jo doe' can never match/);
-    assert.match(of({ header: { name: 'X-Spam:' } }), /'X-Spam:' can never be the name/);
-    assert.match(of({ attachment: { type: 'pdf' } }), /'pdf' can never match a type/);
+    assert.match(of({ header: { name: 'X-Spam:' } }), /'X-Spam:' is not a valid header field name/);
+    assert.match(of({ attachment: { type: 'pdf' } }), /'pdf' cannot match a media type/);
     assert.match(
       of({ attachment: { name: '/\\.(exe|scr$/' } }),
       /not a regular expression: it can never match/,
     );
-    assert.match(of({ attachment: { name: '/salary/i' } }), /begins and ends with a slash/);
+    assert.match(of({ attachment: { name: '/salary/i' } }), /must begin and end with a slash/);
     assert.match(of({ attachment: { name: '.pdf' } }), /write '\*\.pdf'/);
-    assert.match(of({ attachment: { type: '/pdf/i' } }), /can never match a type/);
+    assert.match(of({ attachment: { type: '/pdf/i' } }), /cannot match a media type/);
     for (const name of ['*.pdf', '/salary.*/', 'Offer 2026.pdf'])
       for (const type of ['application/pdf', 'image/*', '*', '/pdf$/'])
         assert.equal(of({ attachment: { name, type } }), '');
@@ -368,7 +371,7 @@ describe('a rule book that is wrong', () => {
       of({ sender: 'a@example.org', subjectContains: 'x' }),
       /'sender' and 'subjectContains' are two/,
     );
-    assert.match(of({ any: [{ sendr: 'x' }] }), /^rules\.0\.when\.any\.0: there is no condition 'sendr'$/);
+    assert.match(of({ any: [{ sendr: 'x' }] }), /^rules\.0\.when\.any\.0: unknown condition 'sendr'$/);
     assert.match(
       of({ not: { direction: 'out' } }),
       /when\.not\.direction: 'out' is not one of outgoing, incoming/,

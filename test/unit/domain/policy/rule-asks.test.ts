@@ -187,8 +187,14 @@ describe('notices and keys', () => {
 
 describe('a pass', () => {
   it('is refused when nothing in it says what becomes of the mail', () => {
-    assert.match(problemsOf([{ do: 'alert', to: ['soc@example.org'] }]), /needs an action for the mail/);
-    assert.match(problemsOf([{ do: 'makeKeys', for: 'sender' }]), /needs an action for the mail/);
+    assert.match(
+      problemsOf([{ do: 'alert', to: ['soc@example.org'] }]),
+      /must be combined with an action for the message/,
+    );
+    assert.match(
+      problemsOf([{ do: 'makeKeys', for: 'sender' }]),
+      /must be combined with an action for the message/,
+    );
     assert.equal(problemsOf([{ do: 'nothing' }, { do: 'alert', to: ['soc@example.org'] }]), '');
   });
 

@@ -62,17 +62,17 @@ describe('the time of arrival', () => {
 
   it('is refused with a zone, hours or days that do not exist', () => {
     const of = (time: object): string => refusal({ time: { zone, ...time } }, { days });
-    assert.match(of({ hours: '08:00-18:00', zone: 'Europe/Berln' }), /no time zone 'Europe\/Berln'/);
+    assert.match(of({ hours: '08:00-18:00', zone: 'Europe/Berln' }), /unknown time zone 'Europe\/Berln'/);
     assert.match(refusal({ time: { hours: '08:00-18:00' } }), /rules\.0\.when\.time\.zone/);
     for (const hours of ['8-18', '08:00-08:00', '24:00-08:00', '08:00-18:60', '18:00'])
-      assert.match(of({ hours }), /no hours/);
-    assert.match(of({ days: 'holiday' }), /no days 'holiday' are defined/);
-    assert.match(of({ until: '2027-02-29' }), /'2027-02-29' is no day/);
+      assert.match(of({ hours }), /not a valid time range/);
+    assert.match(of({ days: 'holiday' }), /unknown date list 'holiday'/);
+    assert.match(of({ until: '2027-02-29' }), /'2027-02-29' is not a valid date/);
     assert.match(of({ from: '2027-02-02', until: '2027-02-01' }), /ends before it begins/);
     assert.match(of({}), /is missing/);
     const named = (day: string): string => refusal({ always: true }, { days: { x: ['12-25', day] } });
     for (const day of ['25.12.', '2026-13-01', '02-30', '2026-12-24 to 12-26', 'today'])
-      assert.match(named(day), /^days\.x\.1: .*is no day/, day);
+      assert.match(named(day), /^days\.x\.1: .*is not a valid date/, day);
     assert.match(named('2027-01-02 to 2027-01-01'), /ends before it begins/);
     assert.equal(named('02-29'), '');
   });

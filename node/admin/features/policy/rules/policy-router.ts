@@ -1,4 +1,5 @@
 /** Procedures about the rule book: read, draft, publish, and the dry run that sends nothing. */
+
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
@@ -7,6 +8,9 @@ import { type CoverageGap, coverageGaps } from '#domain/policy/coverage.ts';
 import type { DirectoryNames } from '#domain/policy/directory-names.ts';
 import { firstProblem, type RuleBook, readRuleBook, ruleBookSchema } from '#domain/policy/rule-book.ts';
 import type { RuleBookProblem } from '#domain/policy/schema-problems.ts';
+import de from '#locales/de/conditions.json' with { type: 'json' };
+import en from '#locales/en/conditions.json' with { type: 'json' };
+import nl from '#locales/nl/conditions.json' with { type: 'json' };
 import {
   actorOf,
   change,
@@ -83,15 +87,21 @@ function readable(book: RuleBook, names: DirectoryNames): ReadableBook {
   return made;
 }
 
-type KindOnPage = Pick<
-  ConditionRow<unknown, { readonly name: string; readonly [other: string]: unknown }>,
-  'field' | 'begin' | 'texts'
->;
+type ConditionKind = keyof typeof CONDITION_KINDS;
 
-/** What the page needs to show and edit conditions. `fromEntries` forgets the names of the kinds. */
+interface KindOnPage extends Pick<ConditionRow<unknown>, 'field' | 'begin'> {
+  readonly texts: Readonly<
+    Record<'en' | 'de' | 'nl', { readonly name: string; readonly [other: string]: unknown }>
+  >;
+}
+
+/** What the admin UI needs to show and edit conditions. */
 const KINDS_ON_PAGE = Object.fromEntries(
-  Object.entries(CONDITION_KINDS).map(([kind, { field, begin, texts }]) => [kind, { field, begin, texts }]),
-) as unknown as Readonly<Record<keyof typeof CONDITION_KINDS, KindOnPage>>;
+  (Object.keys(CONDITION_KINDS) as ConditionKind[]).map((kind): [ConditionKind, KindOnPage] => {
+    const { field, begin } = CONDITION_KINDS[kind];
+    return [kind, { field, begin, texts: { en: en[kind], de: de[kind], nl: nl[kind] } }];
+  }),
+) as Readonly<Record<ConditionKind, KindOnPage>>;
 
 export const policyRouter = router({
   conditions: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
