@@ -36,7 +36,7 @@ export function pdfFactsOf(input: PdfFactsInput): PdfFacts {
 function whyNot(input: PdfFactsInput, hasPassword: boolean): Reason {
   const { sender, senderIsOurs, zone, invitation, receivedAt } = input;
   if (sender === null) return reason('cause.noSenderForPassword');
-  // Inside is proven by the connection; a password is told to our own people only.
+  // The connection proves that the sender is internal; passwords are disclosed only to internal users.
   if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
   const ended = invitation.status === 'expired' ? (invitation.endedAt ?? 0) : 0;
   if (!hasPassword && receivedAt <= ended) return reason('cause.notRegistered');

@@ -35,7 +35,7 @@ export interface PdfPasswordFacts {
   readonly secret: RecordedSecret;
   /** Null = never. */
   readonly expiresAt: Instant | null;
-  /** The mail that it was made for: its sender is told; empty when no mail was. */
+  /** The message that it was generated for, whose sender is notified; empty if there was none. */
   readonly spoolId: string;
 }
 
@@ -140,7 +140,7 @@ function decide(command: PdfPairCommand, pair: PdfPair): Decision<PdfPairEvent, 
     }
     case 'AskPdfNotice':
       if (!currentPassword(pair, at)) return refuse('no-password');
-      // A password for all senders has no sender to be told; one that the partner chose is not ours to tell.
+      // A password shared by all senders has no sender to notify, and one that the recipient chose must not be disclosed.
       if (isAnySender(pair.sender) || pair.passwords.at(-1)?.origin === 'chosen')
         return refuse('another-pair');
       return pair.noticeAsked === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();

@@ -35,7 +35,7 @@ export const pdfPolicySchema = z.strictObject({
   chosenCharactersMin: z.number().int().min(10).max(64).default(12),
   /** Null = never. */
   expiresAfterDays: z.number().int().min(1).max(3650).nullable().default(null),
-  /** How a made password gets to the partner: told to the sender, or by an external messenger. */
+  /** How a generated password reaches the recipient: through the sender, or through an external messenger. */
   delivery: z.enum(['sender', 'messenger']).default('sender'),
   /** Where the messenger takes its orders (docs/guides/pdfmail.md). */
   messengerUrl: webAddress.nullable().default(null),

@@ -1,5 +1,7 @@
-/** How a sender takes a letter back: by an answer to the notice that told how it left, which begins with these words,
- * perhaps after a greeting or a "please". Pure. */
+/**
+ * Recognises a recall request: a reply to the delivery notice that starts with one of these phrases, optionally after a
+ * greeting or a "please". Pure.
+ */
 
 const GAP = `[\\s"'“”„‘’«»,.:!–-]*`;
 const GREETING =

@@ -1,7 +1,8 @@
 /**
- * What the sender is told: the password of a first PDF, what waits for whom, and what each recipient got. Pure.
+ * The notice to a sender: how the message was delivered to each recipient, what is still waiting, and any new password.
+ * Pure.
  *
- * Goes to the sender's inside address only. Of the mail it names subject and date, as the sender knows them.
+ * It goes only to the sender's internal address, and quotes only the message's subject and date.
  */
 
 import type { Language } from '#domain/kernel/language.ts';

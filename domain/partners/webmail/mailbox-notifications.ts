@@ -1,8 +1,8 @@
 /**
- * What a partner was told by mail about the mailbox, where that is not to be too often: announcements of several letters together,
- * and that unread ones will go. Of several gateways one tells it, once.
+ * Rate-limits notifications about a mailbox: combined announcements of new messages, and expiry warnings. In a cluster,
+ * exactly one gateway sends each notification.
  *
- * Stream `webmail-news/<address>`; without an event where the policy has each letter announced at once.
+ * Stream `webmail-news/<address>`. Nothing is recorded if the policy announces every message immediately.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
@@ -37,5 +37,5 @@ export const mailboxNotificationsDecider: Decider<
     return accept({ type: 'WebmailPartnerTold', what, item, node, at });
   },
   evolve: (notifications, { what, item, node, at }) => ({ ...notifications, [what]: { item, node, at } }),
-  schemas: { WebmailPartnerTold: 1 },
+  schemas: { WebmailPartnerTold: 1 }, // legacy name
 };

@@ -1,8 +1,9 @@
 /**
- * What becomes of one letter in a mailbox where its sender is told: read, gone unread, taken back. Of several gateways one
- * tells it, once: the one that recorded it, also when it has to try again.
+ * The status of one webmail message, as reported to its sender: read, expired unread, or recalled. In a cluster, the
+ * gateway that recorded a status sends its notification, including any retries.
  *
- * Stream `webmail-letter/<name of the letter>`. A letter is taken back when no webmail server has shown it: each answers.
+ * Stream `webmail-letter/<item name>`. A recall succeeds once every webmail server has confirmed that it never showed the
+ * message.
  */
 import { accept, type Decider, type Decision, type Instant } from '#domain/kernel/decider.ts';
 
@@ -16,7 +17,7 @@ export type SenderNotification = 'read' | 'ended';
 
 interface RecallFacts {
   readonly recipient: string;
-  /** Who is told what became of it. */
+  /** Who is notified of the result. */
   readonly sender: string;
   /** Webmail servers that have to answer. */
   readonly servers: readonly string[];
@@ -73,7 +74,7 @@ export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEv
   zero: { recall: null, notifiedBy: {} },
   decide,
   evolve,
-  schemas: { WebmailLetterRecalled: 1, WebmailRecallAnswered: 1, WebmailSenderTold: 1 },
+  schemas: { WebmailLetterRecalled: 1, WebmailRecallAnswered: 1, WebmailSenderTold: 1 }, // legacy name
 };
 
 function decide(

@@ -12,7 +12,7 @@ const HEAD_BYTES_MAX = 256 * 1024;
 
 export interface SubmissionHeader {
   readonly v: 1;
-  /** People of the organisation; for a key those whom the partner knows there, who are named when she is told about it. */
+  /** Internal addresses. For a key upload, the uploader's contacts, who are named in the confirmation. */
   readonly recipients: readonly string[];
   /** Where the browser was, for the trace. */
   readonly peerAddress: string;

@@ -26,7 +26,7 @@ interface NewPassword {
   readonly password: RecordedSecret;
   /** The private key under this password. */
   readonly lock: PasswordLock;
-  /** The mail that it was made for, and who wrote it: he is told; empty when no mail was. */
+  /** The message that it was generated for, and that message's sender, who is notified; empty if there was none. */
   readonly spoolId: string;
   readonly sender: string;
 }
@@ -38,7 +38,7 @@ interface OpenedAccount extends NewPassword {
   /** Raw X25519. */
   readonly publicKey: Base64Url;
   readonly key: RecordedSecret;
-  /** The partner gets the first password in a link and chooses one until then; null: the partner is told it. */
+  /** The deadline for choosing a password through an invitation link; null if the recipient is given a password instead. */
   readonly invitedUntil: Instant | null;
 }
 
@@ -107,10 +107,10 @@ export interface WebmailAccount {
   readonly invitedUntil: Instant | null;
   readonly reminders: number;
   readonly closed: { readonly by: ClosedBy; readonly at: Instant } | null;
-  /** Version of the last change that the servers have to be told without a mail; null: they know. */
+  /** Version of the last change that must be pushed to the webmail servers separately; null if they are up to date. */
   readonly untold: number | null;
   /** Version of the last change that the partner knows. */
-  readonly told: number;
+  readonly told: number; // legacy name
   /** Version at which the second step was removed last: one that was set up before does not count. 0: never. */
   readonly secondRemoved: number;
   /** The partner's choice; null = that of the sender's mail domain. */
@@ -143,7 +143,7 @@ export const webmailAccountDecider: Decider<
     reminders: 0,
     closed: null,
     untold: null,
-    told: 0,
+    told: 0, // legacy name
     secondRemoved: 0,
     language: null,
     version: 0,
@@ -160,7 +160,7 @@ export const webmailAccountDecider: Decider<
     WebmailLanguageSet: 1,
     WebmailSecondStepRemoved: 1,
     WebmailAccountClosed: 1,
-    WebmailChangeTold: 1,
+    WebmailChangeTold: 1, // legacy name
     WebmailAccountErased: 1,
   },
 };
@@ -261,7 +261,7 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
         closed: null,
         // An invitation leads to a mailbox that has to be there; else its first mail brings it.
         untold: invitedUntil === null ? null : version,
-        told: version,
+        told: version, // legacy name
       };
     }
     case 'WebmailAccountReopened':
@@ -270,7 +270,7 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
       const { lock, spoolId, at } = event;
       const sender = event.sender === '' ? account.sender : event.sender;
       const password = { lock, spoolId, sender, password: version, passwordAt: at, invitedUntil: null };
-      // An operator has told it.
+      // An operator has passed it on.
       return {
         ...account,
         ...FRESH,
@@ -300,11 +300,11 @@ function evolve(before: WebmailAccount, event: WebmailAccountEvent): WebmailAcco
       };
     }
     case 'WebmailAccountErased': {
-      const { address, name } = account; // Its servers have to be told.
+      const { address, name } = account; // The webmail servers must be updated.
       const pending = { publicKey: event.publicKey, secondRemoved: version, untold: version };
       return { ...webmailAccountDecider.zero, ...pending, status: 'closed', address, name, version };
     }
     case 'WebmailChangeTold':
-      return event.change === account.untold ? { ...account, untold: null, told: event.change } : account;
+      return event.change === account.untold ? { ...account, untold: null, told: event.change } : account; // legacy name
   }
 }

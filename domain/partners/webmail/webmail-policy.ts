@@ -27,7 +27,7 @@ export const webmailPolicySchema = z.strictObject({
   announceEveryMinutes: z.number().int().min(0).max(1440).default(0),
   /** What is asked for behind the password of a partner who has set up nothing better: `mail` = a code, mailed to the partner. */
   secondFactor: z.enum(['none', 'mail']).default('none'),
-  /** The sender is told when a mail is read. */
+  /** Notify the sender when a message is read. */
   readReceipts: z.boolean().default(false),
   /** The word in braces by which a sender has the partner's password set anew. */
   resetCommand: commandWord.default('webmail-reset'),

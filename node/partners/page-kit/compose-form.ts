@@ -31,7 +31,7 @@ export interface ComposeFormProps {
   /** Under these two the script keeps what is typed: which letter, and who types. */
   readonly letter: string;
   readonly session: string;
-  /** Told when somebody has to sign in again. */
+  /** Shown when the session has ended. */
   readonly ended: string;
   /** Id of this submission, made with the form. */
   readonly submission: string;

@@ -82,7 +82,7 @@ export function timeOf(language: Language, atMs: number): Html {
   return html`<time datetime="${new Date(atMs).toISOString()}">${formatTimestamp(language, atMs)}</time>`;
 }
 
-/** Told by screen readers at once. */
+/** Screen readers announce it immediately. */
 export function alertBox(text: string): Html {
   return html`<p class="alert" role="alert">${text}</p>`;
 }

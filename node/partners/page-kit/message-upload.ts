@@ -140,7 +140,7 @@ export class MessageUpload {
     this.#onRefused(problem);
   }
 
-  /** When the form has ended. A disk that is full is told as `unavailableText`. */
+  /** Call when the form has ended. A full disk is reported as `unavailableText`. */
   async finish(): Promise<UploadResult> {
     await this.#reading;
     const { file, formToken } = this.#options;

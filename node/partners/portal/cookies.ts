@@ -1,8 +1,9 @@
 /**
- * The partner's cookies: a session for each letter, sealed by the desk, and the language chosen before a sign-in.
+ * The portal's cookies: one session per message, sealed by the back end, and the language chosen before signing in.
  *
- * Letters lie side by side in the tabs of a browser, to other people of other companies: each page names its letter in
- * its address, and the letter names the cookie. So signing in for one never changes whom another one's form writes to.
+ * Several messages, possibly from different organisations, may be open in the tabs of one browser. Each page has its
+ * message's key in its URL, and the key selects the cookie, so signing in for one message never changes the recipient of
+ * another form.
  */
 
 import type { FastifyReply, FastifyRequest } from 'fastify';

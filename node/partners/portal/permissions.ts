@@ -1,6 +1,6 @@
 /**
- * What the portal may touch: its code, the public spool key, its certificate, the token of the desk's socket, its own
- * folders. No key, no mail, no other socket; what it writes it cannot read back.
+ * The files that the portal may access: its code, the public spool key, its certificate, the back end's socket token and
+ * its own folders. It has no private keys, messages or other sockets, and cannot decrypt what it writes.
  */
 import { dirname, join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';

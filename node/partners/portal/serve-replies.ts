@@ -196,7 +196,7 @@ const limitsOf = (settings: Portal['settings']) => ({
   messageBytesMax: MESSAGE_BYTES_MAX,
 });
 
-/** For the sealed upload; the desk believes none of it and writes the mail's own header. */
+/** The header of the sealed upload. The back end does not trust it and builds the message's own header. */
 function uploadHeader(upload: string, view: ValidView, request: FastifyRequest, sizeBytes: number) {
   return {
     v: 1 as const,

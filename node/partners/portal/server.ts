@@ -1,9 +1,9 @@
 /**
- * The portal over HTTP: pages for partners, made here, each decision asked of the desk.
+ * The portal's HTTP server. It renders the pages and leaves every decision to the back end.
  *
- * Routes: `answer/<link>` sign-in from a PDF, `register/<link>` choosing a password, `language`; behind a sign-in, below
- * `letter/<letter>/`: `reply`, `sent`, `earlier`, `password`, `sign-out`, whose session the desk opens each time. A post
- * from another site is refused by Fetch Metadata, by the SameSite cookie, and by the token of the form.
+ * Routes: `answer/<link>` signs in from a PDF, `register/<link>` chooses a password, and `language`. After signing in,
+ * under `letter/<key>/`: `reply`, `sent`, `earlier`, `password` and `sign-out`. Cross-site posts are blocked by Fetch
+ * Metadata, the SameSite cookie and the form token.
  */
 import type { Server as HttpsServer } from 'node:https';
 import type { FastifyInstance } from 'fastify';

@@ -1,6 +1,6 @@
 /**
- * The `portal` process: pages for partners who got a PDF. It holds no key; it seals what partners write to the public
- * spool key, so it cannot even read back an answer, and asks the desk in `protect` for every decision.
+ * The `portal` process: the reply pages for recipients of a PDF. It holds no private key. It seals uploads to the public
+ * spool key, so it cannot read them back, and leaves every decision to the back end in `protect`.
  */
 
 import { mkdirSync } from 'node:fs';

@@ -1,8 +1,10 @@
 /**
- * What an operator sees of webmail accounts, and does to them. Each change is an event with its reason; the webmail servers and the
- * partner are told by `protect` (node/mail/protect/webmail), also when they are away now.
+ * Administration of webmail accounts. Each change is an event with a reason. The `protect` process
+ * (node/mail/protect/webmail) then updates the webmail servers, even those that are currently unreachable, and notifies
+ * the user.
  *
- * `address`: as an operator has typed it, canonical. `by.reason` is not empty. All reject with the errors of the log and of `keys`.
+ * `address` is canonical, and `by.reason` is not empty. All functions reject with the errors of the event log and of
+ * `keys`.
  */
 
 import type { Language } from '#domain/kernel/language.ts';
@@ -18,8 +20,8 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type AccountPorts, type PasswordForm, resetPassword } from './new-password.ts';
 
 /**
- * `invited`: the partner is asked to choose a password, and mails wait for it; `told`: the first password, or one from inside, still
- * counts; `chosen`: the partner has one that nobody here knows.
+ * 'invited': messages wait until the user chooses a password. 'told': a password issued by the gateway is still valid.
+ * 'chosen': the user has chosen a password, which the gateway does not know.
  */
 export type WebmailAccountState = 'invited' | 'told' | 'chosen' | 'closed';
 
@@ -52,7 +54,7 @@ interface ManagingPorts extends AccountPorts {
 }
 
 export type ShownPassword =
-  /** For once, to be told by telephone. */
+  /** Shown once, to be passed on by phone. */
   | { readonly kind: 'done'; readonly password: string }
   | { readonly kind: 'refused'; readonly refusal: 'unknown' | 'already-open' };
 

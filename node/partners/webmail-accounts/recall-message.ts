@@ -1,6 +1,6 @@
 /**
- * Takes back a letter that lies unread in a partner's mailbox. The webmail servers are told as by any mail of the queue; when all
- * have answered, its sender is told what became of it (node/mail/protect/webmail/notify-sender.ts).
+ * Recalls an unread webmail message. The request reaches the webmail servers through the queue; once all have responded,
+ * the sender is notified of the result (node/mail/protect/webmail/notify-sender.ts).
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -26,7 +26,7 @@ interface RecalledItem {
   /** Its name at the webmail servers. */
   readonly item: string;
   readonly recipient: string;
-  /** Who is told what became of it. */
+  /** Who is notified of the result. */
   readonly sender: string;
   readonly by: 'operator' | 'sender';
 }

@@ -1,11 +1,11 @@
 /**
- * What happens to letters by time: those whose reader was not told yet are announced together, unread ones that will go are told
- * of, and all go when their time is over. The gateways write the mails; here it is said, once for each letter. Letters that were on
- * their way when the owner of a mailbox closed it go as well: nobody can read them.
+ * Time-based actions on messages: announcing new ones in batches, warning before unread ones expire, and deleting expired
+ * ones. Each action writes one note per message, and the gateways send the emails. Messages that were in transit when the
+ * owner closed the mailbox are deleted too, because nobody can read them.
  *
- * It follows the changes of the store, so that a look costs nothing while nothing is due. It knows only the letters whose time comes
- * soon, and reads all rows once a day to find the next ones. A note is written before its mark: after a crash it is said twice, and a
- * gateway knows that.
+ * It follows the store's changes, so a tick costs nothing while nothing is due. Only messages that are due soon are kept
+ * in memory; all rows are read once a day to find the next ones. A note is written before its mark, so after a crash it is
+ * sent twice, which the gateways tolerate.
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -25,15 +25,18 @@ import type { MailboxStore } from './store/mailbox-store.ts';
 const NEVER = Number.POSITIVE_INFINITY;
 const POLL_MS = 1000;
 const CHANGES_MAX = 500;
-/** How long before its end a reader is told that a letter goes; a third of its time where that is less. */
+/** How long before expiry the reader is warned, or a third of the message's lifetime if that is less. */
 const EXPIRY_WARNING_MS = 7 * DAY_MS;
-/** Those that go soon after are told of in the same mail. */
+/** Messages that expire soon afterwards are covered by the same warning. */
 const TOGETHER_MS = 3 * DAY_MS;
 /** Letters whose time comes later are not kept in memory. None waits longer for its announcement. */
 const AHEAD_MS = 2 * DAY_MS;
 /** By then a server that was away has said whether the letter was read there. */
 const RECALL_MS = DAY_MS;
-/** How long a letter stays in a mailbox whose owner has closed it: by then another server has told its marks, or a new password. */
+/**
+ * How long messages stay in a mailbox that its owner has closed. By then the other server has replicated its marks, or a
+ * new password.
+ */
 const CLOSED_MS = 600_000;
 
 interface Known {
@@ -100,7 +103,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
 
   async function serve(mailbox: string, nowMs: number): Promise<void> {
     const row = (await store.row(`mailbox/${mailbox}`)) as MailboxRow | null;
-    // Its reader has the letter in the PDF, and is told nothing.
+    // The reader already has the message as a PDF, so no notes are written.
     const notify: WriteNote = row?.record.ofPdf ? () => {} : writeNote;
     const rows = await store.items(mailbox);
     const mark = async (some: readonly ItemRow[], marks: Partial<ItemRow>): Promise<void> => {
@@ -121,16 +124,16 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
     const waiting = unread.filter((row) => announcedAt(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
     if (waiting[0]) {
       notify({ note: 'waiting', ...noteOn(waiting[0]), cameAtMs: Math.max(...waiting.map(cameAt)) });
-      await mark(waiting, { waitingToldAtMs: nowMs });
+      await mark(waiting, { waitingToldAtMs: nowMs }); // legacy name
     }
 
     const [first] = unread.filter((row) => endingAt(row) <= nowMs).sort((a, b) => endOf(a) - endOf(b));
     if (first) {
       notify({ note: 'ending', ...noteOn(first), endsAtMs: endOf(first) });
       const warned = unread.filter(
-        (row) => row.endingToldAtMs === undefined && endingAt(row) <= nowMs + TOGETHER_MS,
+        (row) => row.endingToldAtMs === undefined && endingAt(row) <= nowMs + TOGETHER_MS, // legacy name
       );
-      await mark(warned, { endingToldAtMs: nowMs });
+      await mark(warned, { endingToldAtMs: nowMs }); // legacy name
     }
   }
 
@@ -182,11 +185,11 @@ export function startMessageTimers(
 
 const endOf = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
 
-const announcedAt = ({ announceAtMs, waitingToldAtMs }: ItemRow): number =>
-  waitingToldAtMs === undefined ? (announceAtMs ?? NEVER) : NEVER;
+const announcedAt = (row: ItemRow): number =>
+  row.waitingToldAtMs === undefined ? (row.announceAtMs ?? NEVER) : NEVER; // legacy name
 
 const endingAt = (row: ItemRow): number =>
-  row.endingToldAtMs === undefined
+  row.endingToldAtMs === undefined // legacy name
     ? endOf(row) - Math.min(EXPIRY_WARNING_MS, (endOf(row) - row.atMs) / 3)
     : NEVER;
 

@@ -22,7 +22,7 @@ export function noteWriter(folder: string, posts: Outbox, shared: () => SharedSe
   return (note) => {
     const key = shared()?.spoolKey;
     if (key === undefined) return; // No gateway, no mailbox.
-    const header: NoteHeader = { v: 1, told: note };
+    const header: NoteHeader = { v: 1, told: note }; // legacy name
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).whole(header, []));
     const draft = join(folder, randomBytes(16).toString('hex'));
     writeSynced(draft, sealed);

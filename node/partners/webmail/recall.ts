@@ -1,4 +1,4 @@
-/** A letter that its sender takes back: nobody sees it from now on, unless it was read. The gateways are told how it was. */
+/** Recalls a message: hides it unless it has been read, and reports the result to the gateways. */
 import type { RecallFinding } from '#domain/partners/webmail/message-status.ts';
 import type { RecallMessage } from './link/link-server.ts';
 import type { WriteNote } from './note-writer.ts';

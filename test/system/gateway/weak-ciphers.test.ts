@@ -141,7 +141,7 @@ describe('S/MIME mail in an old cipher', () => {
       assert.doesNotMatch(mail.text, /from long ago/);
       assert.match(mail.text, /^Content-Type: application\/pkcs7-mime/m);
       assert.match(mail.text, new RegExp(`status=not-opened;[\\s\\S]*weak=${name};`));
-      assert.match(mail.text.replace(/\r\n\s/g, ' '), new RegExp(`so weak that .*: ${name}\\.`));
+      assert.match(mail.text.replace(/\r\n\s/g, ' '), new RegExp(`too weak.*: ${name}\\.`));
     }
   });
 

@@ -1,28 +1,42 @@
 /**
- * The desk: what the portal may ask of the inside. It knows links, sessions, passwords and pairs; the portal knows none.
+ * The portal's back end. It handles links, sessions, passwords and pairs; the portal process knows none of them.
  *
- * Every call names its session or link and is judged here, on any gateway of the cluster alike. Errors: an end that can
- * be expected is a value; what needs an event first (a sign-in, another password) is answered with `unavailable` while the
- * log takes none, and nothing has happened. An answer is taken all the same.
+ * Every call names its session or link and is validated here, in the same way on any gateway of a cluster. Expected
+ * failures are returned as values. A call that must record an event first (a sign-in, a password change) returns
+ * `unavailable`, with no effect, while the event log is read-only. Replies are accepted even then.
  */
-import { accountOfCode, checkCode, sendCode, type SecondFactorDeps } from './second-factor.ts';
-import { addressLockedUntil, logIn, recordAddress } from '#node/partners/pdf-passwords/pair-login.ts';
-import { brandingOfDomain, type Branding } from '#node/partners/page-kit/branding.ts';
-import { chosenSince } from '#domain/partners/pdf/reply-passwords.ts';
-import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { endSession, messageKeyOf, newSession, sealSession, sessionName, type PortalSession, validSession } from './portal-session.ts';
-import { errorCode, execute, isLogUnavailable, type CommandMeta } from '#node/storage/ledger/execute.ts';
-import { foldStream } from '#domain/kernel/decider.ts';
-import { openLink, type OpenedLink } from '#node/partners/pdf-passwords/link-token.ts';
-import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
+
 import { randomUUID } from 'node:crypto';
+import { foldStream } from '#domain/kernel/decider.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
+import { chosenSince } from '#domain/partners/pdf/reply-passwords.ts';
+import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
+import { type Branding, brandingOfDomain } from '#node/partners/page-kit/branding.ts';
+import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';
+import { addressLockedUntil, logIn, recordAddress } from '#node/partners/pdf-passwords/pair-login.ts';
 import { readPair, registerPartner, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { type KeysPort } from '#node/pki/keys/port.ts';
-import { type Language } from '#domain/kernel/language.ts';
-import { type LinkState, type PasswordResult, type PortalBackend, type SessionView } from '#node/partners/portal/backend/port.ts';
-import { type Outbox } from '#node/mail/protect/outbox/outbox.ts';
-import { type ReadModels } from '#projections/read-models.ts';
-import { type SubmitReply } from './submit-reply.ts';
+import type {
+  LinkState,
+  PasswordResult,
+  PortalBackend,
+  SessionView,
+} from '#node/partners/portal/backend/port.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { type CommandMeta, errorCode, execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import {
+  endSession,
+  messageKeyOf,
+  newSession,
+  type PortalSession,
+  sealSession,
+  sessionName,
+  validSession,
+} from './portal-session.ts';
+import { accountOfCode, checkCode, type SecondFactorDeps, sendCode } from './second-factor.ts';
+import type { SubmitReply } from './submit-reply.ts';
 
 export interface BackendDeps extends SecondFactorDeps {
   readonly models: ReadModels;

@@ -1,4 +1,4 @@
-/** A session of the portal: what the desk seals into the partner's cookie, so that every gateway knows it. */
+/** A portal session. The back end seals it into the browser's cookie, so that any gateway can continue it. */
 
 import { createHash } from 'node:crypto';
 import { z } from 'zod';

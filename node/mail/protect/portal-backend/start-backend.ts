@@ -1,4 +1,4 @@
-/** Brings the desk up in the `protect` process of a gateway that has a portal. */
+/** Starts the portal's back end in the `protect` process. */
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
@@ -17,7 +17,7 @@ import { portalBackend } from './backend.ts';
 import { partnerSpool } from './spool-partner-mail.ts';
 import { submitReply } from './submit-reply.ts';
 
-/** Serves the desk on its socket: checks each request's shape first; nothing of a request is ever logged. */
+/** Serves the back end on its socket. Requests are validated first and never logged. */
 const token = z.string().min(1).max(4000);
 const password = z.string().max(512);
 const address = z.string().max(64);

@@ -1,10 +1,11 @@
 /**
- * Brings a partner's answer into the mail line: two spooled mails, one for whom it answers, one that becomes the
- * partner's copy as a PDF, each in a cluster with its copy on another gateway, as any accepted mail; then the event that makes a second submission of the same form the same answer.
+ * Submits a portal reply to the pipeline. Two messages are spooled: the reply, and the author's copy, which becomes a PDF.
+ * In a cluster both are replicated like any accepted message. An event then records the submission, so that the same form
+ * cannot be sent twice.
  *
- * What the portal wrote is believed for its octets only: envelope and session are made here, of the session that the
- * desk opened. A crash between the steps repeats them under the same ids: nothing is lost, and the spool takes a mail of
- * a known id once. While the log takes no changes the answer goes all the same, and its event waits in the outbox.
+ * Only the content comes from the portal process; the envelope and session data are built here from the validated session.
+ * After a crash the steps are repeated with the same IDs, and the spool accepts each ID once. While the event log is read-
+ * only the reply is still sent, and its event waits in the outbox.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -95,7 +96,7 @@ async function spoolBoth(
     await spoolPartnerMail(deps, { ...mail, header: result }, deps.secondCopy.whileSpooling(spoolId));
     const copy = { ...common, spoolId: copyId, envelope: own, sizeBytes, portalCopy };
     const whileSpooling = deps.secondCopy.whileSpooling(copyId);
-    // The answer is accepted: what it takes to be told so must not be refused any more.
+    // The reply has been accepted, so a failure to replicate the copy must not fail the request.
     const ignoringErrors =
       whileSpooling &&
       ((...copied: Parameters<typeof whileSpooling>) => whileSpooling(...copied).catch(() => {}));

@@ -4,20 +4,25 @@
  * be revoked.
  */
 
-import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
-import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
-import { excerptOf } from './key-excerpt.ts';
-import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
-import { publishedAuthorities } from './published-authorities.ts';
 import { setImmediate as breath } from 'node:timers/promises';
-import { type EnrolledPerson } from '#projections/people.ts';
-import { type OwnKey } from '#projections/own-keys.ts';
-import { type PublicKeysPort, type PublishedCertificate, type PublishedKey, type PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
-import { type ReadModels } from '#projections/read-models.ts';
+import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
+import type {
+  PublicKeysPort,
+  PublishedCertificate,
+  PublishedKey,
+  PublishedPerson,
+} from '#node/partners/key-server/lookup/port.ts';
+import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
+import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { EnrolledPerson } from '#projections/people.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { excerptOf } from './key-excerpt.ts';
+import { publishedAuthorities } from './published-authorities.ts';
 
 /**
  * Finds things by ids that have to be computed (a hash, a fingerprint), in a collection that only grows. What was added is
@@ -47,7 +52,7 @@ class GrowingIndex<T> {
 
   /** `position`: of the log; nothing is looked through twice at the same one. */
   async find(id: string, position: bigint): Promise<readonly T[]> {
-    // What failed once is told to who asked then, and never looked at again.
+    // A failure rejects only the call that caused it; the item is not indexed again.
     this.#growing = this.#growing.catch(() => {}).then(() => this.#grow(position));
     await this.#growing;
     return this.#found.get(id) ?? [];

@@ -76,7 +76,7 @@ function readSubstrings(element: BerElement): Filter {
   return { kind: 'like', attribute, pieces };
 }
 
-/** `(mail:caseIgnoreMatch:=jo@example.org)`; rules are not told apart. */
+/** `(mail:caseIgnoreMatch:=jo@example.org)`; the matching rule is ignored. */
 function readExtensible(element: BerElement): Filter {
   const inside = element.children();
   inside.optionalContext(1);

@@ -203,7 +203,7 @@ export const PAGED_RESULTS = '1.2.840.113556.1.4.319';
 export const onePage = (): Der =>
   sequence(text(PAGED_RESULTS), boolean(false), octetString(sequence(integer(0), octetString())));
 
-/** Told before the server hangs up on who does not speak LDAP (§4.4.1). */
+/** Sent before the server disconnects a client that does not speak LDAP (§4.4.1). */
 export function noticeOfDisconnection(code: ResultCode, detail: string): Buffer {
   const name = tlv(0x8a, Buffer.from('1.3.6.1.4.1.1466.20036', 'latin1'));
   return encodeDer(sequence(integer(0), tlv(0x78, enumerated(code), text(''), text(detail), name)));

@@ -1,9 +1,9 @@
 /**
- * What the `publish` process may ask of the inside: public keys of one exact address or one exact key. Nothing here lists
- * people, and nothing changes anything.
+ * The queries available to the `publish` process: the public keys for one exact address or key ID. Nothing here lists
+ * users or changes anything.
  *
- * Served by `web`: it has the read models for its own work, and no mail waits for it. Null says that there is nothing for
- * strangers; whether there is nobody, or somebody who is not published, is never told.
+ * Served by `web`, which already has the read models and is not in the mail path. A null result does not reveal whether
+ * the user is unknown or merely unpublished.
  */
 
 import type { Language } from '#domain/kernel/language.ts';

@@ -1,9 +1,9 @@
 /**
- * What a browser with JavaScript adds to the pages where partners write, in the portal and in webmail: files gathered one after another, limits told before anything
- * is sent, progress, another try when the line breaks, and times as the clock on the wall has them.
+ * Progressive enhancement for the compose forms of the portal and webmail: adding files one at a time, checking limits
+ * before the upload, a progress bar, retrying after a lost connection, and local times.
  *
- * What is typed stays in this window's storage, under its letter, for as long as the session lasts that it was typed in.
- * Webmail keeps a draft on its server, too. Without the script the form works as well.
+ * The text is kept in this window's session storage, per message, for as long as the session in which it was typed.
+ * Webmail also saves a draft on the server. The form works without this script.
  */
 const KEPT = 'sealgate-reply-';
 
@@ -150,8 +150,8 @@ function assist(form) {
         forget(form.dataset.letter);
         return location.assign(request.responseURL);
       }
-      const answer = new DOMParser().parseFromString(request.responseText, 'text/html');
-      broken(answer.querySelector('.alert')?.textContent ?? failed);
+      const response = new DOMParser().parseFromString(request.responseText, 'text/html');
+      broken(response.querySelector('.alert')?.textContent ?? failed);
     });
     const content = new FormData(form);
     content.delete('file');
@@ -174,13 +174,13 @@ function draftsOf(form) {
     const content = new FormData(form);
     content.delete('file');
     const headers = { accept: 'application/json' };
-    const answer = await fetch(draftPlace, { method: 'POST', body: content, headers });
-    if (answer.status === 401) {
+    const response = await fetch(draftPlace, { method: 'POST', body: content, headers });
+    if (response.status === 401) {
       state.textContent = ended;
       return;
     }
-    if (!answer.ok) return;
-    const { name, version, isApart } = await answer.json();
+    if (!response.ok) return;
+    const { name, version, isApart } = await response.json();
     if (form.elements.namedItem('draft').value !== name) {
       const before = sessionStorage.getItem(KEPT + form.dataset.letter);
       forget(form.dataset.letter);

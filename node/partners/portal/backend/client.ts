@@ -1,6 +1,6 @@
 /**
- * PortalDesk over the desk's socket. A desk that restarts is waited for; after WAIT_MS the answer is `unavailable`, which
- * the partner sees as a page, and nothing is lost.
+ * The back end's client. It waits up to WAIT_MS for a back end that is restarting and then returns `unavailable`, which
+ * the user sees as an error page; nothing is lost.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';

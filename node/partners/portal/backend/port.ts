@@ -1,9 +1,9 @@
 /**
- * What the portal may ask of the inside: the desk in the `protect` process, behind one socket.
+ * The portal's interface to its back end in the `protect` process.
  *
- * The portal holds no key and no session: what a link says, whether a password is right, and who a session belongs to is
- * the desk's word each time, so that any gateway of the cluster goes on with what another one began. Errors: every
- * expected end is a value; `unavailable` = try again later (no quorum, a process that restarts).
+ * The portal holds no keys and no sessions. The back end decides on every link, password and session, so any gateway of a
+ * cluster can continue what another began. Expected failures are returned as values; `unavailable` means try again later
+ * (no quorum, or a process is restarting).
  */
 
 import type { Language } from '#domain/kernel/language.ts';
@@ -21,7 +21,7 @@ export type LinkState =
       readonly kind: 'reply' | 'invitation';
       readonly branding: Branding;
       readonly language: Language;
-      /** Whose mail it is about; told on an invitation only, which says it anyway. */
+      /** The message's sender. Shown only for an invitation, which names the sender anyway. */
       readonly sender: string;
       /** What a chosen password needs at least. */
       readonly charactersMin: number;

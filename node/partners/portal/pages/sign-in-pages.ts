@@ -32,7 +32,7 @@ export function signInPage(
   );
 }
 
-/** Behind the password: the code that was mailed. `pending`: what the desk wants back with it. */
+/** Asks for the emailed code after the password. `pending` is the token that the back end expects with it. */
 export function codePage(frame: Frame, pending: string, problem: SignInError | null): string {
   const t = portalTexts(frame.language);
   return page(

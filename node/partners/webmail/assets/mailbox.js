@@ -6,7 +6,7 @@ const language = document.documentElement.lang;
 const words = (options) => new Intl.DateTimeFormat(language === 'en' ? 'en-GB' : language, options);
 
 /** As mailbox/texts.ts, for this place. */
-function dayWords(date, now) {
+function formatRelativeDay(date, now) {
   const midnight = (one) => new Date(one.getFullYear(), one.getMonth(), one.getDate());
   const days = Math.round((midnight(now) - midnight(date)) / 86_400_000);
   if (days === 0) return words({ hour: '2-digit', minute: '2-digit' }).format(date);
@@ -16,7 +16,7 @@ function dayWords(date, now) {
   return words({ day: 'numeric', month: 'long', ...year }).format(date);
 }
 for (const time of document.querySelectorAll('time[data-day]'))
-  time.textContent = dayWords(new Date(time.dateTime), new Date());
+  time.textContent = formatRelativeDay(new Date(time.dateTime), new Date());
 
 const HEIGHT_MAX = 60_000;
 /** Of a mail whose text hangs in its window and so has no height. */
@@ -27,8 +27,8 @@ function fit(frame) {
   if (!inner) return;
   // What is as high as its window would grow with it.
   frame.style.height = '0';
-  const said = Number(inner.scrollHeight) || 0;
-  const height = said < HANGING.below ? HANGING.height : said;
+  const measured = Number(inner.scrollHeight) || 0;
+  const height = measured < HANGING.below ? HANGING.height : measured;
   const bar = frame.offsetHeight - frame.clientHeight + (inner.scrollWidth > inner.clientWidth ? 18 : 0);
   frame.style.height = `${Math.min(HEIGHT_MAX, height + bar)}px`;
 }

@@ -2,10 +2,10 @@
  * Makes a passkey, or signs in with one (Web Authentication). A form says what is wanted; what the browser gives goes into its field
  * `passkey`, and the form is sent.
  */
-const octetsOf = (text) =>
+const fromBase64Url = (text) =>
   Uint8Array.from(atob(text.replace(/-/g, '+').replace(/_/g, '/')), (one) => one.charCodeAt(0));
-const textOf = (octets) =>
-  btoa(String.fromCharCode(...new Uint8Array(octets)))
+const toBase64Url = (bytes) =>
+  btoa(String.fromCharCode(...new Uint8Array(bytes)))
     .replace(/\+/g, '-')
     .replace(/\//g, '_')
     .replace(/=+$/, '');
@@ -19,8 +19,8 @@ for (const form of document.querySelectorAll('form[data-passkey]')) {
     event.preventDefault();
     button.disabled = true;
     try {
-      const told = form.dataset.passkey === 'make' ? await make(form.dataset) : await use(form.dataset);
-      form.elements.passkey.value = JSON.stringify(told);
+      const credential = form.dataset.passkey === 'make' ? await make(form.dataset) : await use(form.dataset);
+      form.elements.passkey.value = JSON.stringify(credential);
       form.submit();
     } catch {
       form.querySelector('[role=status]').textContent = form.dataset.failed;
@@ -32,9 +32,9 @@ for (const form of document.querySelectorAll('form[data-passkey]')) {
 async function make({ challenge, rp, organisation, account, user, known }) {
   const { id, response } = await navigator.credentials.create({
     publicKey: {
-      challenge: octetsOf(challenge),
+      challenge: fromBase64Url(challenge),
       rp: { id: rp, name: organisation || rp },
-      user: { id: octetsOf(user), name: account, displayName: account },
+      user: { id: fromBase64Url(user), name: account, displayName: account },
       pubKeyCredParams: [-7, -8, -257].map((alg) => ({ type: 'public-key', alg })),
       excludeCredentials: idsOf(known),
       authenticatorSelection: { residentKey: 'discouraged', userVerification: 'discouraged' },
@@ -43,16 +43,16 @@ async function make({ challenge, rp, organisation, account, user, known }) {
   });
   return {
     id,
-    client: textOf(response.clientDataJSON),
-    publicKey: textOf(response.getPublicKey()),
-    data: textOf(response.getAuthenticatorData()),
+    client: toBase64Url(response.clientDataJSON),
+    publicKey: toBase64Url(response.getPublicKey()),
+    data: toBase64Url(response.getAuthenticatorData()),
   };
 }
 
 async function use({ challenge, rp, known }) {
   const { id, response } = await navigator.credentials.get({
     publicKey: {
-      challenge: octetsOf(challenge),
+      challenge: fromBase64Url(challenge),
       rpId: rp,
       allowCredentials: idsOf(known),
       userVerification: 'discouraged',
@@ -60,9 +60,9 @@ async function use({ challenge, rp, known }) {
   });
   return {
     id,
-    client: textOf(response.clientDataJSON),
-    data: textOf(response.authenticatorData),
-    signature: textOf(response.signature),
+    client: toBase64Url(response.clientDataJSON),
+    data: toBase64Url(response.authenticatorData),
+    signature: toBase64Url(response.signature),
   };
 }
 
@@ -70,4 +70,4 @@ const idsOf = (known) =>
   known
     .split(' ')
     .filter(Boolean)
-    .map((id) => ({ type: 'public-key', id: octetsOf(id) }));
+    .map((id) => ({ type: 'public-key', id: fromBase64Url(id) }));

@@ -36,7 +36,7 @@ export function readForm(fields: URLSearchParams): ComposeForm | null {
     kind: text('kind') || 'new',
     about: text('about'),
     to: fields.getAll('to'),
-    // Who is among the first is not told twice.
+    // An address in To is not repeated in Cc.
     cc: fields.getAll('cc').filter((address) => !fields.getAll('to').includes(address)),
     subject: text('subject'),
     message: text('message'),

@@ -1,4 +1,7 @@
-/** Drafts of a mailbox: sealed to its key, each change another version, so that what two devices write is told apart. */
+/**
+ * The drafts of a mailbox, sealed to its key. Every change is a new version, which detects conflicting edits from two
+ * devices.
+ */
 import type { KeyObject } from 'node:crypto';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { openOwnFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';

@@ -174,8 +174,8 @@ function certificateOf({ raw }: FastifyRequest): string {
 }
 
 /**
- * Keeps a letter as a gateway gives it. While it was on its way its reader's account may have been closed and opened anew, with another
- * key: nobody can read it then, and its sender is told, as of those that lay in the mailbox at that time.
+ * Stores a message delivered by a gateway. If the account was closed and reopened with a new key while the message was in
+ * transit, nobody can read it, and its sender is notified as for the messages that were already in the mailbox.
  */
 async function storeMessage(
   store: MailboxStore,

@@ -14,7 +14,7 @@ import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts
 import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
 
-const POLL_MS = 1000; // Changes of mailboxes are told together.
+const POLL_MS = 1000; // Batches changes to mailboxes.
 const POSTS_MAX = 500;
 
 const questionSchema = z.object({

@@ -1,4 +1,4 @@
-/** Where a link of a mail leads, and what a reader is told of it. Pure. */
+/** Validates the links in a message and describes where they lead. Pure. */
 
 /** The address to go to; null: it is none, or nowhere that a mail may lead. */
 export function linkTarget(href: string): string | null {

@@ -8,7 +8,7 @@ import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { dayHtml, formatRelativeDay, webmailTexts } from '../mailbox/texts.ts';
 import { accountNav } from './navigation.ts';
 
-/** The end of a letter is told when it is this near. */
+/** The expiry date is shown once it is this close. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 export interface MessageList {
@@ -98,7 +98,7 @@ const CLIP = new Html(
   '<svg viewBox="0 0 24 24" width="18" height="18" aria-hidden="true" focusable="false"><path d="M20 11l-8.5 8.5a5 5 0 0 1-7-7L13 4a3.3 3.3 0 0 1 4.700 4.700l-8.400 8.400a1.700 1.700 0 0 1-2.400-2.400L14.500 7" fill="none" stroke="currentColor" stroke-width="2" stroke-linecap="round"/></svg>',
 );
 
-/** `Anna Berg <anna@…>, Ben Carr <ben@…>` as `Anna Berg, Ben Carr`; who has no name is told by the address. */
+/** Shortens `Anna Berg <anna@…>, Ben Carr <ben@…>` to `Anna Berg, Ben Carr`. An address without a name is kept. */
 const namesIn = (people: string): string => people.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
 
 function pageLinks(language: Language, { box, page, pages, search }: MessageList): Html {

@@ -15,7 +15,7 @@ const metadataSchema = z.object({
   subject: z.string(),
   messageId: z.string(),
   atMs: z.number(),
-  /** Of a notice when it is read: `asked` = by the mail itself, `never` = nobody is to be told. */
+  /** The read receipt: `asked` if the message requested one, `never` if none may be sent. */
   receipt: z.enum(['asked', 'by-policy', 'never']),
 });
 

@@ -55,5 +55,5 @@ export type Note = z.infer<typeof noteSchema>;
 /** Header of the sealed file of a note. */
 export interface NoteHeader {
   readonly v: 1;
-  readonly told: Note;
+  readonly told: Note; // legacy name
 }

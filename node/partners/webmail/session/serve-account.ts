@@ -71,7 +71,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     const own = [session.start.address];
     const problem = validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, own);
     if (problem) return problem;
-    // The one from inside was told or mailed, and went through other hands.
+    // The issued password has passed through other hands, so it cannot be chosen again.
     return (await isGuessable(password, own)) || (session.mustChange && (await session.isPassword(password)))
       ? 'too-simple'
       : null;

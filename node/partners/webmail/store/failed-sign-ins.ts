@@ -56,7 +56,7 @@ export function failedSignIns(path: string): FailedSignIns {
   let { failures, right } = readFailures(path);
   let timer: NodeJS.Timeout | undefined;
   const began = randomBytes(8).toString('hex');
-  /** What happened here, not what others have told; `dropped` older ones are not among them any more. */
+  /** Local events only, not replicated ones. The oldest `dropped` entries have been discarded. */
   const own: Partial<Failures>[] = [];
   let dropped = 0;
   const remember = (one: Partial<Failures>): void => {

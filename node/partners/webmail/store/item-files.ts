@@ -41,7 +41,7 @@ export interface ItemFiles {
 
 export async function openItemFiles(folder: string, freeBytesMin: number): Promise<ItemFiles> {
   const [incoming, items] = [join(folder, 'incoming'), join(folder, 'items')];
-  rmSync(incoming, { recursive: true, force: true }); // Nobody was told that it is kept.
+  rmSync(incoming, { recursive: true, force: true }); // These files were never acknowledged.
   for (const path of [incoming, items]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
   const itemsSync = await FolderSync.open(items);
   /** Mailboxes whose folder is on stable storage. */

@@ -31,7 +31,7 @@ export interface ItemRow {
   readonly sizeBytes: number;
   /** For the gateways; sealed (node/partners/webmail/protocol/message-metadata.ts). */
   readonly about?: string;
-  /** Its reader is told then that it is there. */
+  /** When to announce the message to its reader. */
   readonly announceAtMs?: number;
   /** Of what partners write: tells two texts of one version apart, written at two servers that were cut off from each other. */
   readonly edition?: string;
@@ -44,9 +44,9 @@ export interface ItemRow {
   readonly answeredAtMs?: number;
   /** By its sender. It counts only when the letter was read nowhere, which another server may know (`isTakenBack`). */
   readonly recalledAtMs?: number;
-  /** The gateways were told that it waits for its reader, and that it will go. */
-  readonly waitingToldAtMs?: number;
-  readonly endingToldAtMs?: number;
+  /** When the gateways were asked to announce the message, and to warn of its expiry. */
+  readonly waitingToldAtMs?: number; // legacy name
+  readonly endingToldAtMs?: number; // legacy name
   /** Its file is removed; the row stays until the other server has removed its own. */
   readonly goneAtMs?: number;
 }
@@ -117,7 +117,7 @@ function openParts(known: MailboxRow, other: MailboxRow): MailboxRow {
   const [series, otherSeries] = [known.record.series, other.record.series];
   if (series !== otherSeries) return otherSeries > series ? other : known;
   const chosen = laterOf(known.chosen, other.chosen);
-  // The password from inside was told or mailed: from then on it must not open a stolen disk either.
+  // Others may know the issued password, so once it is replaced it must not open a stolen disk either.
   const isOver = chosen !== null || known.record.lock === null || other.record.lock === null;
   const [one, two] = [known, other].map(({ record }) => (isOver ? { ...record, lock: null } : record));
   return { record: laterRecord(one as MailboxRecord, two as MailboxRecord), chosen };

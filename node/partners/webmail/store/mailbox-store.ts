@@ -57,7 +57,9 @@ export class MailboxStore {
     this.#files = files;
   }
 
-  /** `onBroken`: nothing can be written any more, and nobody is told that it is kept; the process has to end. */
+  /**
+   * `onBroken` is called when nothing more can be written. Pending writes are never acknowledged, and the process must exit.
+   */
   static async open(
     folder: string,
     freeBytesMin: number,

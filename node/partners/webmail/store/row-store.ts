@@ -149,7 +149,7 @@ export class RowStore {
     return this.#tallies[name] ?? 0;
   }
 
-  /** A fact beside the rows, told to nobody. */
+  /** Stores a local value that is not replicated. */
   async note(key: string, value: number): Promise<void> {
     await this.#level.put(`note/${key}`, value, { sync: true });
   }
@@ -180,7 +180,7 @@ export class RowStore {
         await this.#writeTurn(turn);
       } catch (error) {
         this.#ports.onBroken(error as Error);
-        await new Promise(() => {}); // Nobody is told that it is kept.
+        await new Promise(() => {}); // Pending writes are never acknowledged.
       }
     }
     this.#running = null; // In one step with the look above: who comes now begins anew.

@@ -1,6 +1,7 @@
 /**
- * Removes what has lain its time in the mailboxes, and compares files with rows: a file that no row names is a mail that was written
- * whole (a crash, or rows that are lost) and gets one; a row without its file is told, so that another server can give it again.
+ * Removes expired items and reconciles files with rows. A file without a row is a completely written message (after a
+ * crash, or after rows were lost) and gets a new row. A row without a file is reported, so that the other server can
+ * restore it.
  */
 import { statSync } from 'node:fs';
 import type { Log } from '#node/platform/runtime/log.ts';
