@@ -2,12 +2,12 @@
  * A mail's Date field in the reader's words, on the sender's clock.
  */
 
+import type { Language } from '#domain/kernel/language.ts';
 import { localeOf } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { PdfLanguage } from './template.ts';
 
 /** Date and time with the offset from UTC; the field as it stands when it is none (RFC 5322 §3.3). */
-export function formatDateField(field: string, language: PdfLanguage): string {
+export function formatDateField(field: string, language: Language): string {
   const read = parseDateField(field);
   if (read === null) return field;
   const words = formatDateTime(read.localMs, language);
@@ -15,7 +15,7 @@ export function formatDateField(field: string, language: PdfLanguage): string {
 }
 
 /** For the writer, whose clock it is; null for a field that is no date. */
-export function formatSenderTime(field: string, language: PdfLanguage): string | null {
+export function formatSenderTime(field: string, language: Language): string | null {
   const read = parseDateField(field);
   return read === null ? null : formatDateTime(read.localMs, language);
 }
@@ -36,10 +36,10 @@ function parseDateField(field: string): { localMs: number; offset: string } | nu
 }
 
 /** Making one takes as long as laying out a page. */
-const formats = new Map<PdfLanguage, Intl.DateTimeFormat>();
+const formats = new Map<Language, Intl.DateTimeFormat>();
 
 /** Date and time of UTC. */
-export function formatDateTime(ms: number, language: PdfLanguage): string {
+export function formatDateTime(ms: number, language: Language): string {
   let format = formats.get(language);
   if (format === undefined) {
     const options = { dateStyle: 'long', timeStyle: 'short', timeZone: 'UTC' } as const;
@@ -50,7 +50,7 @@ export function formatDateTime(ms: number, language: PdfLanguage): string {
 }
 
 /** A day of UTC. */
-export const formatDay = (ms: number, language: PdfLanguage): string =>
+export const formatDay = (ms: number, language: Language): string =>
   new Intl.DateTimeFormat(localeOf(language), {
     dateStyle: 'long',
     timeZone: 'UTC',
@@ -61,7 +61,7 @@ export function formatDateRange(
   startMs: number,
   endMs: number | null,
   isWholeDays: boolean,
-  language: PdfLanguage,
+  language: Language,
 ): string {
   const format = new Intl.DateTimeFormat(localeOf(language), {
     ...{ weekday: 'long', day: 'numeric', month: 'long', year: 'numeric', timeZone: 'UTC' },
@@ -76,7 +76,7 @@ export function formatDateRange(
 }
 
 /** A size in octets as people write it. */
-export function formatSize(sizeBytes: number, language: PdfLanguage): string {
+export function formatSize(sizeBytes: number, language: Language): string {
   const [unit, digits, divisor] =
     sizeBytes < 1_000_000 ? (['kB', 0, 1_000] as const) : (['MB', 1, 1_000_000] as const);
   const number = new Intl.NumberFormat(language, { maximumFractionDigits: digits });

@@ -1,13 +1,14 @@
 /** The template of one PDF: what is recorded for the sender's mail domain, over the built-in one. Pure. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { standardTemplate } from './standard-texts.ts';
-import type { PdfLanguage, PdfTemplate } from './template.ts';
+import type { PdfTemplate } from './template.ts';
 import type { TemplateRecord } from './template-record.ts';
 
 /** `fallbackName` stands for the organisation where the record names none. */
 export function effectiveTemplate(
   record: TemplateRecord,
-  language: PdfLanguage,
+  language: Language,
   fallbackName: string,
 ): PdfTemplate {
   const standard = standardTemplate(record.company || fallbackName, language);

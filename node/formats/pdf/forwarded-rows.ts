@@ -1,13 +1,14 @@
 /** The heading of a mail that another one forwards. */
+
+import type { Language } from '#domain/kernel/language.ts';
 import { formatDateField } from '#domain/partners/pdf/date-format.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
-import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 
 /** Its attachments are named in the heading of the whole. */
 export function forwardedRows(
   { heading }: MailContent,
-  language: PdfLanguage,
+  language: Language,
   labels: PdfLabels,
 ): [string, string][] {
   return [

@@ -4,16 +4,16 @@
  * The clock is the one it was written by. The file itself stays attached, for the calendar.
  */
 import ICAL from 'ical.js';
+import type { Language } from '#domain/kernel/language.ts';
 import { formatDateRange } from '#domain/partners/pdf/date-format.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
-import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 
 /** One meeting has some kilobytes; what is larger is a calendar. */
 const CHARS_MAX = 200_000;
 const TEXT_CHARS_MAX = 500;
 
 /** Rows of a table, its labels first; empty for what is no invitation. */
-export function invitationRows(text: string, language: PdfLanguage, labels: PdfLabels): [string, string][] {
+export function invitationRows(text: string, language: Language, labels: PdfLabels): [string, string][] {
   if (text.length > CHARS_MAX) return [];
   try {
     const calendar = new ICAL.Component(ICAL.parse(text) as string | unknown[]);
@@ -44,7 +44,7 @@ const lineOf = (value: unknown): string =>
     ? ''
     : String(value).replace(/\s+/g, ' ').trim().slice(0, TEXT_CHARS_MAX);
 
-function timesOf(component: ICAL.Component, language: PdfLanguage): string {
+function timesOf(component: ICAL.Component, language: Language): string {
   const event = new ICAL.Event(component);
   const { startDate, endDate } = event;
   if (!startDate) return '';

@@ -5,11 +5,11 @@
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import { textOf } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
-import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import type { TextStyle } from '#node/formats/pdf/text/model.ts';
 import { ALL_SIDES, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { forwardedRows } from './forwarded-rows.ts';
@@ -86,7 +86,7 @@ const SHOWN_FILES_OCTETS_MAX = 10_000_000;
 
 export interface BodyStyle {
   readonly labels: PdfLabels;
-  readonly language: PdfLanguage;
+  readonly language: Language;
   readonly width: number;
   readonly height: number;
 }

@@ -5,7 +5,8 @@
  */
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { PdfLanguage, PdfTemplate } from '#domain/partners/pdf/template.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
 import type { PdfAlgorithm, SecurityRefusal } from '#node/formats/crypto/pdf/security.ts';
 
 export interface PdfButton {
@@ -20,7 +21,7 @@ export interface PdfRequest {
   readonly octets: Octets;
   readonly entity: MimeEntity;
   readonly template: PdfTemplate;
-  readonly language: PdfLanguage;
+  readonly language: Language;
   /** As a person types it; SASLprep is applied here. */
   readonly password: string;
   readonly algorithm: PdfAlgorithm;

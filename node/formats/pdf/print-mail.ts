@@ -8,9 +8,9 @@
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { type MailContent, mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import type { PrintEnd, PrintPages, PrintPicture } from '#node/formats/render/port.ts';
 import { forwardedRows } from './forwarded-rows.ts';
 import {
@@ -80,7 +80,7 @@ const holdsHtml = ({ shown }: MailContent): boolean =>
     part.kind === 'mail' ? holdsHtml(part.content) : part.kind === 'text' && isHtml(part.entity),
   );
 
-function printableBody(octets: Octets, content: MailContent, language: PdfLanguage): PrintableBody {
+function printableBody(octets: Octets, content: MailContent, language: Language): PrintableBody {
   const labels = PDF_LABELS[language];
   const links = new LinkNotes();
   const cutTexts: MimeEntity[] = [];

@@ -68,7 +68,7 @@ export function servePage(
       language,
       branding: branding.kind === 'found' ? branding.value : DEFAULT_BRANDING,
       root: './',
-      here: null,
+      returnPath: null,
     };
   }
 

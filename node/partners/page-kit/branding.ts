@@ -1,8 +1,7 @@
-/** How pages for partners look: from the template of a mail domain. */
+/** The branding of pages for external users, taken from a mail domain's PDF template. */
 import type { Language } from '#domain/kernel/language.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** How the pages look: from the template of the sender's mail domain. */
 export interface Branding {
   readonly organisation: string;
   /** `#rrggbb` */

@@ -29,7 +29,7 @@ export interface ComposeFormProps {
   readonly action: string;
   readonly formToken: string;
   /** Under these two the script keeps what is typed: which letter, and who types. */
-  readonly letter: string;
+  readonly storageKey: string;
   readonly session: string;
   /** Shown when the session has ended. */
   readonly ended: string;
@@ -68,7 +68,7 @@ export function composeForm({ language }: Frame, limits: ComposeLimits, facts: C
     draft &&
     html` data-draft-place="${draft.place}" data-draft-kept="${draft.kept}" data-draft-apart="${draft.apart}"`;
   // The script fills in `{percent}` and `{name}`.
-  return html`<form method="post" action="${facts.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${facts.letter}" data-session="${facts.session}" data-sending="${t('common.sending', { percent: '{percent}' })}" data-failed="${t('common.sendFailed')}" data-again="${t('common.retry')}" data-ended="${facts.ended}" data-large="${t('common.formProblems.tooLarge', limit)}" data-many="${t('common.formProblems.tooMany', limit)}" data-long="${t('common.formProblems.textTooLong', limit)}" data-remove="${t('common.removeFile', { name: '{name}' })}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${drafting ?? null}>
+  return html`<form method="post" action="${facts.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${facts.storageKey}" data-session="${facts.session}" data-sending="${t('common.sending', { percent: '{percent}' })}" data-failed="${t('common.sendFailed')}" data-again="${t('common.retry')}" data-ended="${facts.ended}" data-large="${t('common.formProblems.tooLarge', limit)}" data-many="${t('common.formProblems.tooMany', limit)}" data-long="${t('common.formProblems.textTooLong', limit)}" data-remove="${t('common.removeFile', { name: '{name}' })}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${drafting ?? null}>
 ${tokenField(facts.formToken)}
 <input type="hidden" name="submission" value="${facts.submission}">
 ${facts.above ?? null}

@@ -16,7 +16,7 @@ export interface Frame {
   readonly branding: Branding;
   readonly root: './' | '../' | '../../';
   /** Where the language form returns to, below the root; null = no choice of language here. */
-  readonly here: string | null;
+  readonly returnPath: string | null;
   /** Of pages that need more than the others: where one can go, above the page; further style sheets and modules below the root. */
   readonly more?: {
     readonly nav: Html;
@@ -63,14 +63,14 @@ function brand({ logo, organisation }: Branding): Html {
   return html`<img class="logo" src="data:${logo.type};base64,${logo.base64}" alt="${organisation}">`;
 }
 
-function languageForm({ language, here, root }: Frame): Html {
-  if (here === null) return html``;
+function languageForm({ language, returnPath, root }: Frame): Html {
+  if (returnPath === null) return html``;
   const choices = LANGUAGES.map(
     (one) =>
       html`<option value="${one}" lang="${one}"${one === language ? new Html(' selected') : ''}>${pageTexts(one)('common.languageName')}</option>`,
   );
   return html`<form class="language" method="post" action="${root}language">
-<input type="hidden" name="here" value="${here}">
+<input type="hidden" name="here" value="${returnPath}">
 <label for="language">${pageTexts(language)('common.chooseLanguage')}</label>
 <select id="language" name="language">${choices}</select>
 <button type="submit" class="quiet">OK</button>

@@ -36,7 +36,7 @@ export function spoolFile(
 /** Fields of a form in memory: one text may be long, and nothing else is, however many there are. */
 const CHARS_MAX = 2_000; // An address, a subject, a token.
 
-export function keepField(fields: URLSearchParams, name: string, value: string): void {
+export function appendField(fields: URLSearchParams, name: string, value: string): void {
   if (name === 'message' && fields.has(name)) return;
   fields.append(name, name === 'message' ? value : value.slice(0, CHARS_MAX));
 }
@@ -66,7 +66,7 @@ export interface UploadOptions {
   readonly head: (fields: URLSearchParams) => MessageHead | UploadProblem;
   /** All fields stand in front of the files, as browsers send them: one that does not is refused. */
   readonly fieldsFirst?: boolean;
-  readonly enclosed?: readonly ForwardedFile[];
+  readonly forwarded?: readonly ForwardedFile[];
   /** Something goes along that was not typed. */
   readonly mayBeEmpty?: boolean;
 }
@@ -117,7 +117,7 @@ export class MessageUpload {
   }
 
   field(name: string, value: string): void {
-    keepField(this.fields, name, value);
+    appendField(this.fields, name, value);
   }
 
   /** Why it is refused; the first reason counts. */
@@ -200,9 +200,9 @@ export class MessageUpload {
 
   /** A text that came behind the files is written behind them; gives where the mail begins then. */
   async #end(message: string): Promise<number> {
-    const { file, enclosed = [] } = this.#options;
+    const { file, forwarded = [] } = this.#options;
     if (!this.#begun && this.#files === 0) this.#begin(message);
-    for (const { name, type, pieces } of enclosed) {
+    for (const { name, type, pieces } of forwarded) {
       file.push(this.#mail.beginFile(name, type));
       for (const piece of pieces) await file.push(this.#mail.piece(piece));
       file.push(this.#mail.endFile());

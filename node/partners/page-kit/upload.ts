@@ -8,7 +8,7 @@
 import type { Readable } from 'node:stream';
 import { Busboy, type BusboyConfig, type BusboyHeaders } from '@fastify/busboy';
 import type { UploadProblem } from './compose-form.ts';
-import { keepField, MessageUpload, type UploadOptions, type UploadResult } from './message-upload.ts';
+import { appendField, MessageUpload, type UploadOptions, type UploadResult } from './message-upload.ts';
 
 /** A text that is too long comes back whole, to be shortened: a thousand pages. */
 const FIELD_BYTES_MAX = 4 * 1024 * 1024;
@@ -97,7 +97,7 @@ export function readFields(body: Readable, headers: Headers): Promise<URLSearchP
       body.resume();
       resolve(fields);
     };
-    form.on('field', (name, value) => keepField(fields, name, value));
+    form.on('field', (name, value) => appendField(fields, name, value));
     for (const end of ['finish', 'error'] as const) form.on(end, settle);
     for (const end of ['aborted', 'error']) body.on(end, settle);
     if (body.destroyed) settle();

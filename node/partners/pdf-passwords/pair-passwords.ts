@@ -1,5 +1,5 @@
 /**
- * Passwords of pairs, over the log and the `keys` process: made at need, set by a person, voided, shown.
+ * Generates, sets and registers the passwords of sender and recipient pairs, using the event log and the `keys` process.
  *
  * A secret is sealed for the version that its event will have, so each attempt on a changed stream seals anew. Whoever
  * loses the race for a new pair finds the winner's password; ids come from the caller's request (the spool id of a

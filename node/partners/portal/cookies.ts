@@ -17,7 +17,7 @@ const COOKIES_CHARS_MAX = 6000;
 export const MESSAGE_KEY = /^[A-Za-z0-9_-]{16}$/;
 
 export interface Cookies {
-  /** `letter`: null = the one that was opened last. */
+  /** `messageKey`: null = the one that was opened last. */
   sessionOf(request: FastifyRequest, messageKey: string | null): string | null;
   /** Null ends it in this browser. */
   setSession(reply: FastifyReply, messageKey: string, session: string | null): void;

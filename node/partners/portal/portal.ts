@@ -27,7 +27,7 @@ export interface Portal extends PortalDeps {
 /** For a page of nobody's in particular. */
 export function plainFrame(portal: Portal, request: FastifyRequest): Frame {
   const language = portal.cookies.languageOf(request) ?? browserLanguage(request);
-  return { language, branding: DEFAULT_BRANDING, root: rootOf(request), here: null };
+  return { language, branding: DEFAULT_BRANDING, root: rootOf(request), returnPath: null };
 }
 
 export function fieldsOf(request: FastifyRequest): URLSearchParams {

@@ -23,7 +23,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
   function signIn(
     request: FastifyRequest,
     reply: FastifyReply,
-    { session, letter: messageKey }: Extract<SignInResult, { kind: 'signed-in' }>,
+    { session, messageKey }: Extract<SignInResult, { kind: 'signed-in' }>,
     root: './' | '../',
   ): FastifyReply {
     cookies.makeRoom(request, reply, session);
@@ -40,8 +40,11 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     const linkState = await backend.open({ link: request.params.link });
     if (linkState.kind === kind) {
       const language = cookies.languageOf(request) ?? linkState.language;
-      const here = `${kind === 'reply' ? 'answer' : 'register'}/${request.params.link}`;
-      return { opening: linkState, frame: { language, branding: linkState.branding, root: '../', here } };
+      const returnPath = `${kind === 'reply' ? 'answer' : 'register'}/${request.params.link}`;
+      return {
+        opening: linkState,
+        frame: { language, branding: linkState.branding, root: '../', returnPath },
+      };
     }
     const frame = plainFrame(portal, request);
     if (linkState.kind === 'expired') {
@@ -74,7 +77,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       case 'signed-in':
         return signIn(request, reply, result, '../');
       case 'code':
-        return sendPage(reply, 200, codePage({ ...opened.frame, here: null }, result.pending, null));
+        return sendPage(reply, 200, codePage({ ...opened.frame, returnPath: null }, result.pending, null));
       case 'locked':
         return again(429, { kind: 'locked', waitMs: result.waitMs });
       case 'wrong':
@@ -134,18 +137,18 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       unknown: 404,
       unavailable: 503,
     }[result.kind];
-    return sendPage(reply, status, outcomePage({ ...opened.frame, here: null }, result.kind));
+    return sendPage(reply, status, outcomePage({ ...opened.frame, returnPath: null }, result.kind));
   });
 
   app.post('/language', async (request, reply) => {
     const fields = fieldsOf(request);
     const language = fields.get('language');
-    const here = fields.get('here') ?? '';
-    if (!isLanguage(language) || !RETURN_PATH.test(here)) return sendError(reply, 400);
+    const returnPath = fields.get('here') ?? '';
+    if (!isLanguage(language) || !RETURN_PATH.test(returnPath)) return sendError(reply, 400);
     cookies.setLanguage(reply, language);
-    const session = cookies.sessionOf(request, /^letter\/([^/]+)/.exec(here)?.[1] ?? null);
+    const session = cookies.sessionOf(request, /^letter\/([^/]+)/.exec(returnPath)?.[1] ?? null);
     if (session !== null) await backend.setLanguage({ session, language });
-    return reply.redirect(`./${here}`, 303);
+    return reply.redirect(`./${returnPath}`, 303);
   });
 }
 

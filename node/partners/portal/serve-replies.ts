@@ -32,19 +32,24 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
   async function authenticate(
     request: MessageRequest,
     reply: FastifyReply,
-    here: string,
+    returnPath: string,
     { renews = true, kept = async () => '' }: { renews?: boolean; kept?: () => Promise<string> } = {},
   ): Promise<Authenticated | null> {
     const { letter: messageKey = null } = request.params;
     const session = cookies.sessionOf(request, messageKey);
     const view = session === null ? ({ kind: 'ended' } as const) : await backend.view({ session });
     if (view.kind === 'valid') {
-      if (renews) cookies.setSession(reply, view.letter, view.session);
+      if (renews) cookies.setSession(reply, view.messageKey, view.session);
       const language = cookies.languageOf(request) ?? view.language;
       const root = messageKey === null ? './' : '../../';
       return {
         view,
-        frame: { language, branding: view.branding, root, here: `letter/${view.letter}/${here}` },
+        frame: {
+          language,
+          branding: view.branding,
+          root,
+          returnPath: `letter/${view.messageKey}/${returnPath}`,
+        },
       };
     }
     const frame = plainFrame(portal, request);
@@ -100,7 +105,8 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     const result = { submission, content, upload, beginsAt, attachments: files };
     const { kind } = await backend.submit({ session: view.session, ...result });
     if (kind === 'sent') reply.redirect('./sent', 303);
-    else if (kind === 'ended') sendPage(reply, 401, outcomePage({ ...frame, here: null }, 'ended', message));
+    else if (kind === 'ended')
+      sendPage(reply, 401, outcomePage({ ...frame, returnPath: null }, 'ended', message));
     // The same answer when it is sent again, whatever has become of this one.
     else sendPage(reply, 503, form(auth, message, 'unavailableText', submission));
   }
@@ -154,10 +160,10 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       if (password !== fields.get('again')) return sendPage(reply, 422, change(auth, 'differ'));
       const result = await backend.changePassword({ session: auth.view.session, password });
       if (result.kind === 'refused') return sendPage(reply, 422, change(auth, result.problem));
-      const frame = { ...auth.frame, here: null };
+      const frame = { ...auth.frame, returnPath: null };
       if (result.kind === 'elsewhere') return sendPage(reply, 403, outcomePage(frame, 'elsewhere'));
       if (result.kind !== 'registered') return sendPage(reply, 503, outcomePage(frame, 'unavailable'));
-      cookies.setSession(reply, auth.view.letter, null); // It was of the old password.
+      cookies.setSession(reply, auth.view.messageKey, null); // It was of the old password.
       return sendPage(reply, 200, outcomePage(frame, 'changed'));
     });
 
@@ -171,8 +177,8 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       const { kind } = await backend.signOut({ session: view.session });
       // This browser is signed out in any case; a copy of the cookie elsewhere ends two hours later then.
       if (kind === 'unavailable') portal.log.warn('back end unavailable; session ended only in the browser');
-      cookies.setSession(reply, view.letter, null);
-      return sendPage(reply, 200, outcomePage({ ...frame, here: null }, 'signedOut'));
+      cookies.setSession(reply, view.messageKey, null);
+      return sendPage(reply, 200, outcomePage({ ...frame, returnPath: null }, 'signedOut'));
     });
   }
 

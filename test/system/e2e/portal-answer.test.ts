@@ -21,7 +21,7 @@ let submissions: Submission[] = [];
 function signIn(letter: string, name: string): void {
   const view: Valid = {
     ...valid,
-    letter,
+    messageKey: letter,
     name,
     session: name,
     language: 'en',

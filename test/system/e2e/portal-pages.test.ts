@@ -153,7 +153,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   },
   {
     name: 'reply',
-    open: () => signIn({ kind: 'signed-in', session: 'good', letter: LETTER }),
+    open: () => signIn({ kind: 'signed-in', session: 'good', messageKey: LETTER }),
     shows: 'Your reply',
   },
   {

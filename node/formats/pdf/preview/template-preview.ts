@@ -4,6 +4,7 @@
  * Made of samples; no password, no mail and no partner of this gateway is in it.
  */
 
+import type { Language } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { carrierText } from '#domain/partners/pdf/carrier-mail.ts';
@@ -11,7 +12,6 @@ import { formatDateField, formatDateTime, formatDay } from '#domain/partners/pdf
 import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import { DEFAULT_TEMPLATE, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import { layoutContext } from '#node/formats/pdf/layout/block.ts';
@@ -142,7 +142,7 @@ export type PreviewSheet = (typeof PREVIEW_SHEETS)[number];
 
 export interface PreviewRequest {
   readonly template: TemplateRecord;
-  readonly language: PdfLanguage;
+  readonly language: Language;
   /** Of the senders that the template is for. */
   readonly domain: string;
   readonly sheet: PreviewSheet;

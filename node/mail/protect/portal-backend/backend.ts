@@ -66,7 +66,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
     ({
       kind: 'signed-in',
       session: await sealSession(keys, created),
-      letter: messageKeyOf(created),
+      messageKey: messageKeyOf(created),
     }) as const;
 
   const brandingOf = (writer: string, language: Language): Branding =>
@@ -162,7 +162,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
         return {
           kind: 'valid',
           session: await sealSession(keys, { ...found, usedAtMs: nowMs() }),
-          letter: messageKeyOf(found),
+          messageKey: messageKeyOf(found),
           name: sessionName(found),
           formToken,
           sender: writer,

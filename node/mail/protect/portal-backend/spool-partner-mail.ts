@@ -44,7 +44,7 @@ export async function partnerSpool(
 /** Durable when it resolves; rejects as the spool does. */
 export async function spoolPartnerMail(
   { spool, hostname }: { readonly spool: SpoolWriter; readonly hostname: string },
-  { header, octets: bytes, messageId, from }: PartnerMail,
+  { header, octets, messageId, from }: PartnerMail,
   whileSpooling: WhileSpooling | null,
 ): Promise<void> {
   const at = new Date(header.session.receivedAtMs).toUTCString().replace('GMT', '+0000');
@@ -54,8 +54,8 @@ export async function spoolPartnerMail(
   );
   const mail = spool.incoming(header.spoolId, HEADER_BYTES_MAX);
   await mail.push(received);
-  for (const chunk of bytes.chunks()) await mail.push(chunk);
-  await spool.commit(mail, { ...header, sizeBytes: bytes.sizeBytes + received.length }, whileSpooling);
+  for (const chunk of octets.chunks()) await mail.push(chunk);
+  await spool.commit(mail, { ...header, sizeBytes: octets.sizeBytes + received.length }, whileSpooling);
 }
 
 export function partnerEnvelope(sender: string, recipients: readonly string[]): SpoolHeader['envelope'] {

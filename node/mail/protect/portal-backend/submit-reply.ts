@@ -83,7 +83,7 @@ async function spoolBoth(
     const facts = sessionFacts(session, spoolId, upload.header, atMs);
     const { sizeBytes } = upload.octets;
     const messageId = `<${submission}@${deps.hostname}>`;
-    const bytes = joinOctets([
+    const octets = joinOctets([
       windowOf(upload.octets, beginsAt, sizeBytes),
       windowOf(upload.octets, 0, beginsAt),
     ]);
@@ -91,9 +91,9 @@ async function spoolBoth(
     const inside = partnerEnvelope(session.recipient, [session.writer]);
     const own = partnerEnvelope(session.writer, [session.recipient]);
     const portalCopy = { sender: session.pairSender, recipient: session.recipient, writer: session.writer };
-    const result = { ...common, spoolId, envelope: inside, sizeBytes };
-    const mail = { octets: bytes, messageId, from: 'portal' };
-    await spoolPartnerMail(deps, { ...mail, header: result }, deps.secondCopy.whileSpooling(spoolId));
+    const replyHeader = { ...common, spoolId, envelope: inside, sizeBytes };
+    const mail = { octets, messageId, from: 'portal' };
+    await spoolPartnerMail(deps, { ...mail, header: replyHeader }, deps.secondCopy.whileSpooling(spoolId));
     const copy = { ...common, spoolId: copyId, envelope: own, sizeBytes, portalCopy };
     const whileSpooling = deps.secondCopy.whileSpooling(copyId);
     // The reply has been accepted, so a failure to replicate the copy must not fail the request.

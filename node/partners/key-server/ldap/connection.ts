@@ -117,9 +117,9 @@ class LdapConnection {
     }
   }
 
-  async #respond(socket: Socket, { id, request, answer: result, controls }: LdapMessage): Promise<Next> {
+  async #respond(socket: Socket, { id, request, responseTag, controls }: LdapMessage): Promise<Next> {
     const end = async (code: ResultCode, detail = ''): Promise<Next> => {
-      await this.#send(socket, resultMessage(id, result, code, detail));
+      await this.#send(socket, resultMessage(id, responseTag, code, detail));
       return 'go-on';
     };
     if (request.kind === 'unbind') return 'end';
@@ -148,7 +148,7 @@ class LdapConnection {
         const { code, detail, entries } = await this.#deps.search(request, this.#plain.remoteAddress ?? '');
         for (const entry of entries) await this.#send(socket, entryMessage(id, entry));
         const paged = controls.some(({ type }) => type === PAGED_RESULTS) ? [onePage()] : [];
-        await this.#send(socket, resultMessage(id, result, code, detail, paged));
+        await this.#send(socket, resultMessage(id, responseTag, code, detail, paged));
         return 'go-on';
       }
     }

@@ -65,7 +65,7 @@ export interface LdapMessage {
   readonly id: number;
   readonly request: LdapRequest;
   /** Tag of the answer. */
-  readonly answer: number;
+  readonly responseTag: number;
   readonly controls: readonly { readonly type: string; readonly critical: boolean }[];
 }
 
@@ -96,7 +96,7 @@ export function readMessage(bytes: Uint8Array): LdapMessage {
   return {
     id,
     request,
-    answer: answerTag(operation.tag),
+    responseTag: responseTagOf(operation.tag),
     controls: controls ? readControls(controls.children()) : [],
   };
 }
@@ -116,7 +116,8 @@ const OPERATION = {
 };
 
 /** A search ends with [APPLICATION 5]; every other answer has the next number. */
-const answerTag = (tag: number): number => 0x60 | ((tag & 0x1f) === OPERATION.search ? 5 : (tag & 0x1f) + 1);
+const responseTagOf = (tag: number): number =>
+  0x60 | ((tag & 0x1f) === OPERATION.search ? 5 : (tag & 0x1f) + 1);
 
 function requestOf(operation: BerElement): LdapRequest {
   if ((operation.tag & 0xc0) !== 0x40) throw new Asn1Error('malformed', 'unknown LDAP operation');
@@ -181,8 +182,8 @@ export function resultMessage(
   controls: readonly Der[] = [],
 ): Buffer {
   const result = tlv(tag, enumerated(code), text(''), text(detail));
-  const answers = controls.length === 0 ? [] : [tlv(0xa0, ...controls)];
-  return encodeDer(sequence(integer(id), result, ...answers));
+  const encodedControls = controls.length === 0 ? [] : [tlv(0xa0, ...controls)];
+  return encodeDer(sequence(integer(id), result, ...encodedControls));
 }
 
 export interface Entry {

@@ -53,12 +53,12 @@ export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Sear
         `search for at most ${QUERIES_MAX} addresses or keys at a time`,
       );
     const parent = named ? (place?.parent ?? '') : base;
-    const answers = await Promise.all(queries.map((query) => find(client, query, parent)));
-    if (answers.some(({ kind }) => kind === 'unavailable'))
+    const results = await Promise.all(queries.map((query) => find(client, query, parent)));
+    if (results.some(({ kind }) => kind === 'unavailable'))
       return failed(RESULT.unavailable, 'temporarily unavailable');
-    if (answers.some(({ kind }) => kind === 'too-many'))
+    if (results.some(({ kind }) => kind === 'too-many'))
       return failed(RESULT.busy, 'too many requests from your address; try again later');
-    const found = answers.flatMap((result) => (result.kind === 'found' ? [result.value] : []));
+    const found = results.flatMap((result) => (result.kind === 'found' ? [result.value] : []));
     const matching = found.filter((entry) => matchesFilter(entry, filter));
     const limit = sizeLimit > 0 && matching.length > sizeLimit ? sizeLimit : matching.length;
     const entries = matching.slice(0, limit).map((entry) => selectAttributes(entry, attributes, typesOnly));

@@ -56,7 +56,7 @@ export type LookupResult<T> =
   | { readonly kind: 'too-many'; readonly waitMs: number };
 
 /**
- * `client`: address of who asks. `question` finds a person or key, `wanted` what is asked for of it; null = none. Who asks for
+ * `client`: address of who asks. `query` finds a person or key, `wanted` what is asked for of it; null = none. Who asks for
  * the OpenPGP key of somebody who has only a certificate has guessed nothing.
  */
 export interface Lookup {

@@ -30,7 +30,7 @@ export type LinkState =
     };
 
 export type SignInResult =
-  | { readonly kind: 'signed-in'; readonly session: string; readonly letter: string }
+  | { readonly kind: 'signed-in'; readonly session: string; readonly messageKey: string }
   /** The password is right; a code was mailed, which `confirm` takes with this. */
   | { readonly kind: 'code'; readonly pending: string }
   | { readonly kind: 'wrong' | 'unknown' | 'expired' | 'unavailable' }
@@ -49,7 +49,7 @@ export type SessionView =
       readonly kind: 'valid';
       readonly session: string;
       /** Digest that names the letter: in the address of each page, and in the name of its cookie. */
-      readonly letter: string;
+      readonly messageKey: string;
       /** Digest that names the session, for what the browser keeps for as long as it lasts. */
       readonly name: string;
       /** Stands in every form: a page of another site cannot know it. */

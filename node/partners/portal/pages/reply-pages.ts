@@ -42,7 +42,7 @@ export function replyPage(frame: Frame, view: ValidView, limits: ComposeLimits, 
 <p class="hint">${t('sentOn')} ${timeOf(frame.language, view.sentAtMs)}</p>
 ${composeForm(frame, limits, {
   ...{ action: `${messageBase(frame, view)}reply`, formToken: view.formToken },
-  ...{ letter: view.letter, session: view.name, ended: t('outcomes.ended.text') },
+  ...{ storageKey: view.messageKey, session: view.name, ended: t('outcomes.ended.text') },
   ...{ submission: form.submission, message: form.message },
 })}
 ${accountNav(frame, view)}`,
@@ -86,8 +86,7 @@ export function changePage(frame: Frame, form: PasswordForm): string {
 }
 
 /** The base URL of this message's pages. */
-const messageBase = ({ root }: Frame, { letter: messageKey }: ValidView): string =>
-  `${root}letter/${messageKey}/`;
+const messageBase = ({ root }: Frame, { messageKey }: ValidView): string => `${root}letter/${messageKey}/`;
 
 function accountNav(frame: Frame, view: ValidView): Html {
   const t = portalTexts(frame.language);

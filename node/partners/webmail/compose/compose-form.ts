@@ -8,7 +8,7 @@ import { otherRecipients, replyRecipients } from './contacts.ts';
 const PEOPLE_MAX = 150;
 const SUBJECT_CHARS_MAX = 500;
 /** The same as a letter of the mailbox. */
-const LETTER = /^[ms]\.[A-Za-z0-9._-]{1,200}$/;
+const MESSAGE_NAME = /^[ms]\.[A-Za-z0-9._-]{1,200}$/;
 
 /** `all`: an answer to everybody of the organisation. */
 const KINDS = ['new', 'answer', 'all', 'forward'] as const;
@@ -18,7 +18,7 @@ const addresses = z.array(z.string().max(320)).max(PEOPLE_MAX);
 const formSchema = z.object({
   kind: z.enum(KINDS),
   /** Name of the letter that is answered or passed on; empty: none. */
-  about: z.union([z.literal(''), z.string().regex(LETTER)]),
+  about: z.union([z.literal(''), z.string().regex(MESSAGE_NAME)]),
   to: addresses,
   cc: addresses,
   subject: z.string().transform((text) => text.slice(0, SUBJECT_CHARS_MAX)),

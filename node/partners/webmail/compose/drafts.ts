@@ -29,7 +29,7 @@ export interface Drafts {
    * `isApart`: the draft was changed, sent or removed elsewhere since `place` was read; this text is kept as another one.
    * Rejects with SpoolError when the disk is full.
    */
-  keep(place: DraftRef, form: ComposeForm): Promise<{ readonly place: DraftRef; readonly isApart: boolean }>;
+  save(place: DraftRef, form: ComposeForm): Promise<{ readonly place: DraftRef; readonly isApart: boolean }>;
   remove(name: string): Promise<void>;
 }
 
@@ -54,7 +54,7 @@ export function draftsOf(
     }
   }
 
-  async function keepAs({ name, version }: DraftRef, form: ComposeForm): Promise<DraftRef | null> {
+  async function saveAs({ name, version }: DraftRef, form: ComposeForm): Promise<DraftRef | null> {
     const upload = newUploadId();
     const content = serialiseDraft(form);
     await (await files()).draft(upload, headerOf(form, content.length), content);
@@ -80,11 +80,11 @@ export function draftsOf(
       const row = (await rows()).find((one) => one.name === name);
       return row ? { place: { name, version: row.version }, form: await open(row) } : null;
     },
-    async keep(place, form) {
+    async save(place, form) {
       const fresh = { name: `d.${newUploadId()}`, version: 0 };
-      const kept = await keepAs(place.name === '' ? fresh : place, form);
+      const kept = await saveAs(place.name === '' ? fresh : place, form);
       if (kept) return { place: kept, isApart: false };
-      const apart = await keepAs(fresh, form);
+      const apart = await saveAs(fresh, form);
       if (!apart) throw new Error('the new draft already exists');
       return { place: apart, isApart: true };
     },

@@ -56,7 +56,7 @@ export interface OriginalMessage {
   readonly references: string;
   /** What goes below the partner's own text. */
   readonly quoted: string;
-  readonly enclosed: readonly ForwardedFile[];
+  readonly forwarded: readonly ForwardedFile[];
   close(): void;
 }
 
@@ -83,7 +83,7 @@ export async function loadOriginal(
       replyTo: replyTo.ok ? replyTo.mailboxes.map(({ address }) => address.text) : [],
       references: references.map(({ value }) => cleanLine(value)).join(' '),
       quoted: quotedText(language, isForward, { ...header, date, text }),
-      enclosed: isForward
+      forwarded: isForward
         ? filesOf(read, message.octets, texts, text.length > QUOTE_CHARS_MAX, language)
         : [],
       close,
@@ -95,8 +95,8 @@ export async function loadOriginal(
 }
 
 /** The text that the page shows, without markup. */
-function readableText(bytes: Octets, part: MimeEntity): HtmlText {
-  const { text, isCut } = textOf(bytes, part);
+function readableText(octets: Octets, part: MimeEntity): HtmlText {
+  const { text, isCut } = textOf(octets, part);
   const { value: type, parameters } = part.contentType;
   if (type === 'text/html') {
     const created = htmlToText(text);
@@ -113,12 +113,12 @@ function readableText(bytes: Octets, part: MimeEntity): HtmlText {
 /** The attachments, the inline images, and the texts if the quote is not complete. What cannot be read goes along as it is. */
 function filesOf(
   read: ParsedMessage | null,
-  bytes: Octets,
+  octets: Octets,
   texts: readonly HtmlText[],
   isQuoteCut: boolean,
   language: Language,
 ): ForwardedFile[] {
-  if (!read) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: bytes.chunks() }];
+  if (!read) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
   const cutTexts = read.content.texts.filter((_, i) => isQuoteCut || texts[i]?.isCut);
   const files = messageFiles(read, { cutTexts }, language).map(({ name, type, content }) => ({
     name,

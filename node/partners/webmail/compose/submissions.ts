@@ -57,7 +57,7 @@ export function submissionReceiver({
   }
 
   /** Out of the session's hands: it may end, or write on. A name that leads elsewhere is refused. */
-  function takeOut(path: string): string {
+  function claimFile(path: string): string {
     if (!lstatSync(path).isFile()) throw new Error('not a file');
     const own = join(scratch, randomBytes(16).toString('hex'));
     renameSync(path, own);
@@ -69,7 +69,7 @@ export function submissionReceiver({
       const atMs = Date.now();
       const expiresAtMs = atMs + keepDays * DAY_MS;
       try {
-        await store.keepItem(
+        await store.putItem(
           mailbox,
           { name, version, atMs, expiresAtMs },
           createReadStream(path, { highWaterMark: READ_BYTES }),
@@ -89,8 +89,8 @@ export function submissionReceiver({
         if (parseSubmissionName(post) === null) throw new Error('invalid message ID');
         await serialise(mailbox, async () => {
           const [toGateways, toMailbox] = [
-            takeOut(sealedFileAt(folder, 'post', upload)),
-            takeOut(sealedFileAt(folder, 'own', upload)),
+            claimFile(sealedFileAt(folder, 'post', upload)),
+            claimFile(sealedFileAt(folder, 'own', upload)),
           ];
           if ((await store.item(mailbox, `s.${id}`)) !== null) {
             for (const path of [toGateways, toMailbox]) rmSync(path, { force: true });
@@ -108,7 +108,7 @@ export function submissionReceiver({
       },
       async sendKey({ upload }) {
         const post = formatSubmissionName({ kind: 'k', id: upload, mailbox });
-        posts.put(post, takeOut(sealedFileAt(folder, 'post', upload)));
+        posts.put(post, claimFile(sealedFileAt(folder, 'post', upload)));
         return posts.whenTaken(post, TAKEN_MS);
       },
       waiting: () =>
@@ -120,7 +120,7 @@ export function submissionReceiver({
         serialise(mailbox, async () => {
           // A catalogue of letters is kept in the same way.
           if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
-          const path = takeOut(sealedFileAt(folder, 'own', upload));
+          const path = claimFile(sealedFileAt(folder, 'own', upload));
           const known = await store.item(mailbox, name);
           if (known?.goneAtMs !== undefined || (known?.version ?? 0) !== base) {
             rmSync(path, { force: true });

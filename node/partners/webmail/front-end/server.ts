@@ -110,11 +110,11 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
   for (const name of ['mailbox.css', 'mailbox.js', 'passkey.js'])
     serveStatic(app, new URL(`../assets/${name}`, import.meta.url), ASSET_MAX_AGE_SECONDS);
 
-  async function frameOf(request: FastifyRequest, here: string | null): Promise<Frame> {
+  async function frameOf(request: FastifyRequest, returnPath: string | null): Promise<Frame> {
     const language = languageOf(request);
     const shared = await parent.call<Shared>('shared', {});
     const root = rootOf(request);
-    return { language, branding: shared?.looks[language] ?? DEFAULT_BRANDING, root, here };
+    return { language, branding: shared?.looks[language] ?? DEFAULT_BRANDING, root, returnPath };
   }
 
   async function showSignIn(
@@ -125,8 +125,8 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     problem: SignInError | null,
   ): Promise<FastifyReply> {
     const isOfPdf = MAILBOX_NAME.test(form.address);
-    const here = isOfPdf ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
-    const frame = await frameOf(request, here);
+    const returnPath = isOfPdf ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
+    const frame = await frameOf(request, returnPath);
     return sendPage(reply, status, (isOfPdf ? pdfSignInPage : signInPage)(frame, form, problem));
   }
 
@@ -161,7 +161,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
       MAILBOX_NAME.test(address) ? address : '',
     );
     await parent.call('entered', { id: begun.id, browser, before: browserOf(request) });
-    return reply.redirect(`./${opened.isWhole ? form.next : 'second'}`, 303);
+    return reply.redirect(`./${opened.isComplete ? form.next : 'second'}`, 303);
   }
 
   /** Somebody without a session. */
@@ -214,12 +214,15 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     forms.post('/language', async (request, reply) => {
       const fields = request.body as URLSearchParams;
       const language = fields.get('language');
-      const here = fields.get('here') ?? '';
+      const returnPath = fields.get('here') ?? '';
       if (!isLanguage(language)) return reply.code(400).send();
       setLanguage(reply, language);
       const session = await sessionOf(request);
       if (session) await parent.call('language', { id: session.id, language });
-      return reply.redirect(`./${[NEXT, ACCOUNT, OF_PDF].some((form) => form.test(here)) ? here : ''}`, 303);
+      return reply.redirect(
+        `./${[NEXT, ACCOUNT, OF_PDF].some((form) => form.test(returnPath)) ? returnPath : ''}`,
+        303,
+      );
     });
   });
 

@@ -5,11 +5,11 @@ import type { Language } from '#domain/kernel/language.ts';
 import { KEY_HEADER, LANGUAGE_HEADER, type SignInForm } from '#node/partners/webmail/session/session.ts';
 import type { SessionHandle } from './front-end-calls.ts';
 
-/** Null: the password is wrong. Not `isWhole`: a second factor is asked for. */
+/** Null: the password is wrong. Not `isComplete`: a second factor is asked for. */
 export function openSession(
   { socket, key }: SessionHandle,
   form: SignInForm,
-): Promise<{ readonly isWhole: boolean } | null> {
+): Promise<{ readonly isComplete: boolean } | null> {
   return new Promise((resolve, reject) => {
     const body = JSON.stringify(form);
     const headers = {
@@ -21,8 +21,8 @@ export function openSession(
     upstream.once('response', (response) => {
       response.resume();
       if (response.statusCode === 403) resolve(null);
-      else if (response.statusCode === 204) resolve({ isWhole: true });
-      else if (response.statusCode === 202) resolve({ isWhole: false });
+      else if (response.statusCode === 204) resolve({ isComplete: true });
+      else if (response.statusCode === 202) resolve({ isComplete: false });
       else reject(new Error(`session process responded with status ${response.statusCode}`));
     });
     upstream.once('error', reject);

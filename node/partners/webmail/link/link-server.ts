@@ -155,7 +155,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
   app.post('/deliveries', { bodyLimit: DELIVERY_BYTES_MAX }, async (request, reply) => {
     const { delivery, rest } = await readDelivery(request.body as Readable);
     const { item, record, recall } = delivery;
-    await store.keepMailbox(record);
+    await store.putMailbox(record);
     if (item) await storeMessage(store, record, item, rest);
     if (recall) await deps.recall(record.mailbox, recall);
     return reply.code(204).send();
@@ -183,7 +183,7 @@ async function storeMessage(
   item: NonNullable<Delivery['item']>,
   content: AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  await store.keepItem(mailbox, { ...item, version: 1, sealedTo: keyMark(publicKey) }, content);
+  await store.putItem(mailbox, { ...item, version: 1, sealedTo: keyMark(publicKey) }, content);
   const owner = await store.mailbox(mailbox);
   const kept = await store.item(mailbox, item.name);
   if (owner && kept && !isReadableBy(owner, kept)) await store.dropUnreadable(mailbox, kept);

@@ -72,7 +72,7 @@ export function serveReplication(
 
   app.get<Item>('/items/:mailbox/:name', async ({ params: { mailbox, name } }, reply) => {
     const item = MAILBOX_NAME.test(mailbox) && ITEM_NAME.test(name) ? await store.item(mailbox, name) : null;
-    if (!item || !store.files.isThere(mailbox, item)) return reply.code(404).send();
+    if (!item || !store.files.exists(mailbox, item)) return reply.code(404).send();
     const path = store.fileOf(mailbox, item);
     reply.header('content-length', statSync(path).size);
     return reply.type('application/octet-stream').send(createReadStream(path));
@@ -84,7 +84,7 @@ export function serveReplication(
     async ({ params: { mailbox }, query, body }, reply) => {
       const { sizeBytes: _, ...item } = itemRowSchema.parse(JSON.parse(query.row ?? 'null'));
       if (!MAILBOX_NAME.test(mailbox)) return reply.code(400).send();
-      await store.keepItem(mailbox, item, body as Readable);
+      await store.putItem(mailbox, item, body as Readable);
       return reply.code(204).send();
     },
   );

@@ -39,8 +39,8 @@ export class HeaderIndex {
     const [newest] = (await items()).filter(isIndex).sort((a, b) => b.atMs - a.atMs);
     if (!newest) return;
     try {
-      const { octets: bytes, close } = await this.#open(newest);
-      const text = Buffer.from(bytes.slice(0, bytes.sizeBytes)).toString('utf8');
+      const { octets, close } = await this.#open(newest);
+      const text = Buffer.from(octets.slice(0, octets.sizeBytes)).toString('utf8');
       close();
       const entries = JSON.parse(text) as readonly (readonly [string, MessageHeader])[];
       for (const [key, header] of entries) this.#headers.set(key, header);

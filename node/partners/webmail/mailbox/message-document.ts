@@ -37,7 +37,7 @@ export interface MessageDocument {
   readonly canBeDark: boolean;
 }
 
-export function* documentBytes(bytes: Octets, document: MessageDocument): Generator<Uint8Array> {
+export function* documentBytes(octets: Octets, document: MessageDocument): Generator<Uint8Array> {
   const { title, language, pieces, canBeDark } = document;
   const head =
     `<!doctype html><html dir="auto" lang="${language}"><head><meta charset="utf-8">` +
@@ -47,13 +47,13 @@ export function* documentBytes(bytes: Octets, document: MessageDocument): Genera
     if (typeof piece === 'string') yield Buffer.from(piece);
     else {
       yield Buffer.from(`data:${piece.contentType.value};base64,`);
-      yield* encodeBase64(decodedBody(bytes, piece));
+      yield* encodeBase64(decodedBody(octets, piece));
     }
   }
 }
 
 /**
- * `allow-same-origin` lets our own page ask how high the text is; nothing of the mail can use it, as no script runs. `showsInternet`:
+ * `allow-same-origin` lets our own page ask how high the text is; nothing of the mail can use it, as no script runs. `showsRemoteImages`:
  * the reader has asked for pictures.
  */
 export const documentHeaders = (showsRemoteImages: boolean): Readonly<Record<string, string>> => ({

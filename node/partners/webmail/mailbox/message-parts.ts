@@ -7,11 +7,11 @@ import { decodedFront } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import { mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { AttachedFile } from '#node/formats/pdf/attach.ts';
 import { attachedFiles } from '#node/formats/pdf/attach.ts';
@@ -20,12 +20,12 @@ import { type SanitisedHtml, sanitiseHtml } from './sanitise-html.ts';
 
 /** Attachments first, in their order, then the inline images. */
 export const messageFiles = (
-  { octets: bytes, entity, content }: ParsedMessage,
+  { octets, entity, content }: ParsedMessage,
   { cutTexts }: Pick<MessageParts, 'cutTexts'>,
-  language: PdfLanguage,
+  language: Language,
 ): readonly AttachedFile[] =>
   attachedFiles(
-    { octets: bytes, entity, attachOriginal: false },
+    { octets, entity, attachOriginal: false },
     { ...content, pictures: new Map(picturesOf(content).map((picture, i) => [`${i}`, picture])) },
     { shownPictures: new Set(), cutTexts },
     PDF_LABELS[language],
@@ -52,7 +52,7 @@ export interface MessageParts {
 }
 
 export interface DisplayOptions {
-  readonly language: PdfLanguage;
+  readonly language: Language;
   readonly showsRemoteImages: boolean;
 }
 
@@ -69,17 +69,17 @@ const IMAGES_BYTES_MAX = 40_000_000;
 /** A text may name the same picture thousands of times. */
 const showable = new WeakMap<MimeEntity, boolean>();
 
-function browsersShow(bytes: Octets, entity: MimeEntity): boolean {
+function browsersShow(octets: Octets, entity: MimeEntity): boolean {
   if (!PICTURE.test(entity.contentType.value)) return false;
   if (!showable.has(entity)) {
-    const [front = new Uint8Array(0)] = decodedFront(bytes, entity);
+    const [front = new Uint8Array(0)] = decodedFront(octets, entity);
     showable.set(entity, !MISLABELLED.test(latin1Text(front.subarray(0, 12))));
   }
   return showable.get(entity) === true;
 }
 
 export async function messageParts(
-  { octets: bytes, content }: ParsedMessage,
+  { octets, content }: ParsedMessage,
   { language, showsRemoteImages }: DisplayOptions,
 ): Promise<MessageParts> {
   const parts: MessagePart[] = [];
@@ -91,13 +91,13 @@ export async function messageParts(
     (pictures: MailContent['pictures']) =>
     (source: string): MimeEntity | undefined => {
       const entity = namedPart(source, pictures);
-      if (!entity || !browsersShow(bytes, entity)) return undefined;
+      if (!entity || !browsersShow(octets, entity)) return undefined;
       imageBytes += entity.end - entity.bodyStart;
       return imageBytes <= IMAGES_BYTES_MAX ? entity : undefined;
     };
 
   function addText(entity: MimeEntity, pictures: MailContent['pictures']): void {
-    const { text, isCut } = textOf(bytes, entity);
+    const { text, isCut } = textOf(octets, entity);
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
       const clean = sanitiseHtml(text, { picture: pictureIn(pictures), showsRemoteImages });
@@ -120,11 +120,11 @@ export async function messageParts(
         await add(part.content);
       } else if (part.kind === 'text') addText(part.entity, mail.pictures);
       else if (part.kind === 'picture') {
-        if (browsersShow(bytes, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
+        if (browsersShow(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
       } else {
         // Few letters have one, and what reads it is large.
         const { invitationRows } = await import('#node/formats/pdf/invitation.ts');
-        const rows = invitationRows(textOf(bytes, part.entity).text, language, PDF_LABELS[language]);
+        const rows = invitationRows(textOf(octets, part.entity).text, language, PDF_LABELS[language]);
         if (rows.length > 0) parts.push({ kind: 'invitation', rows });
       }
     }
@@ -143,21 +143,21 @@ export interface ParsedMessage {
 }
 
 /** Null: it is beyond all limits, and can only be saved as it is. */
-export function parseMessage(bytes: Octets): ParsedMessage | null {
-  const read = treeOf(bytes);
+export function parseMessage(octets: Octets): ParsedMessage | null {
+  const read = treeOf(octets);
   if (!read) return null;
   const mediaTypeOf = (name: string): string => lookup(name) ?? '';
   // Whoever reads here checks no signature.
   const unpacked = isUnpackedBefore(read)
     ? null
-    : unpackMail(bytes, read, { newBoundary, mediaTypeOf, insideSignatures: true });
+    : unpackMail(octets, read, { newBoundary, mediaTypeOf, insideSignatures: true });
   const inner = unpacked?.octets ? treeOf(unpacked.octets) : null;
   return inner && unpacked?.octets
     ? { octets: unpacked.octets, entity: inner, content: mailContent(inner) }
-    : { octets: bytes, entity: read, content: mailContent(read) };
+    : { octets, entity: read, content: mailContent(read) };
 }
 
-function treeOf(bytes: Octets): MimeEntity | null {
-  const parsed = parseMime(bytes);
+function treeOf(octets: Octets): MimeEntity | null {
+  const parsed = parseMime(octets);
   return parsed.kind === 'failed' ? null : parsed.mail;
 }

@@ -38,7 +38,7 @@ const DEPTH_MAX = 250; // Browsers give up at 512.
 const WORDS_CHARS_MAX = 2_000;
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
-const KEPT = words(
+const ALLOWED = words(
   'a abbr address article aside b bdi bdo big blockquote body br caption center cite code col colgroup dd del details dfn div dl dt ' +
     'em figcaption figure font footer h1 h2 h3 h4 h5 h6 header hr i img ins kbd li main mark nav ol p pre q s samp section small span ' +
     'strike strong style sub summary sup table tbody td tfoot th thead time tr tt u ul var wbr',
@@ -98,10 +98,14 @@ class Sanitiser implements SanitisedHtml {
 
   open(tag: string, attributes: Attributes): void {
     if (DROPPED.has(tag)) this.#dropped += 1;
-    const isWritten =
-      !this.isCut && this.#dropped === 0 && !this.#inStyle && KEPT.has(tag) && this.#open.length < DEPTH_MAX;
-    this.#open.push({ isWritten, font: this.#fontOf(attributes) });
-    if (!isWritten) return;
+    const isEmitted =
+      !this.isCut &&
+      this.#dropped === 0 &&
+      !this.#inStyle &&
+      ALLOWED.has(tag) &&
+      this.#open.length < DEPTH_MAX;
+    this.#open.push({ isWritten: isEmitted, font: this.#fontOf(attributes) });
+    if (!isEmitted) return;
     this.#elements += 1;
     this.isCut = this.#elements > ELEMENTS_MAX;
     if (this.isCut) return;
@@ -134,10 +138,10 @@ class Sanitiser implements SanitisedHtml {
   }
 
   close(tag: string): void {
-    const isWritten = this.#open.pop()?.isWritten ?? false;
+    const isEmitted = this.#open.pop()?.isWritten ?? false;
     if (DROPPED.has(tag)) this.#dropped = Math.max(0, this.#dropped - 1);
     if (tag === 'style') this.#inStyle = false;
-    if (!isWritten || VOID.has(tag)) return;
+    if (!isEmitted || VOID.has(tag)) return;
     this.pieces.push(`</${tag}>`);
     if (tag !== 'a' || !this.#link) return;
     const { target, words } = this.#link;

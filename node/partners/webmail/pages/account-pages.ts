@@ -87,7 +87,11 @@ export function passwordField({ language }: Frame, id = 'password', name = 'pass
 
 export function deletedPage(frame: Frame): string {
   const t = webmailTexts(frame.language);
-  return page({ ...frame, here: null }, t('account.deletedTitle'), html`<p>${t('account.deletedText')}</p>`);
+  return page(
+    { ...frame, returnPath: null },
+    t('account.deletedTitle'),
+    html`<p>${t('account.deletedText')}</p>`,
+  );
 }
 
 /** Choosing another password, of one's own accord or after the first sign-in. */

@@ -20,7 +20,7 @@ export interface ComposePage {
   /** Who can be written to. */
   readonly people: readonly Contact[];
   /** What is answered or passed on. */
-  readonly about: Pick<OriginalMessage, 'quoted' | 'enclosed'> | null;
+  readonly about: Pick<OriginalMessage, 'quoted' | 'forwarded'> | null;
   readonly draft: DraftRef;
   readonly limits: ComposeLimits;
   readonly formToken: string;
@@ -69,7 +69,7 @@ ${recipientChoice({ name: 'cc', legend: t('compose.cc'), people: others, chosen:
       message: form.message,
       ended: t('compose.signedOut'),
     },
-    ...{ letter: `${form.kind} ${form.about} ${draft.name}`, session: rest.owner, above, below },
+    ...{ storageKey: `${form.kind} ${form.about} ${draft.name}`, session: rest.owner, above, below },
     draft: { place: './draft', kept: t('compose.draftSaved'), apart: t('compose.draftConflict') },
   };
   return page(
@@ -117,10 +117,10 @@ function recipientChoice({ name, legend, people, chosen, more }: Choice): Html {
 
 function originalHtml(
   { language }: Frame,
-  { quoted, enclosed }: Pick<OriginalMessage, 'quoted' | 'enclosed'>,
+  { quoted, forwarded }: Pick<OriginalMessage, 'quoted' | 'forwarded'>,
 ): Html {
   const t = webmailTexts(language);
-  const files = enclosed.map(({ name }) => html`<li><bdi>${name}</bdi></li>`);
+  const files = forwarded.map(({ name }) => html`<li><bdi>${name}</bdi></li>`);
   return html`${files.length === 0 ? null : html`<h2>${t('compose.forwardedFiles')}</h2><ul>${files}</ul>`}
 <details><summary>${t('compose.quoted')}</summary><pre class="quoted">${quoted.trim()}</pre></details>`;
 }

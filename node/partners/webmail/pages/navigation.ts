@@ -20,9 +20,13 @@ ${
 }
 
 /** Above each page of an open mailbox: its lists. */
-export function mailboxNav({ language, root, here }: Pick<Frame, 'language' | 'root' | 'here'>): Html {
+export function mailboxNav({
+  language,
+  root,
+  returnPath,
+}: Pick<Frame, 'language' | 'root' | 'returnPath'>): Html {
   const t = webmailTexts(language);
   const link = (place: 'inbox' | 'sent' | 'drafts' | 'write', words: string): Html =>
-    html`<a href="${root}${place}"${here === place ? html` aria-current="page"` : null}>${words}</a>`;
+    html`<a href="${root}${place}"${returnPath === place ? html` aria-current="page"` : null}>${words}</a>`;
   return html`<nav class="lists inner" aria-label="${t('mailbox.lists')}">${link('inbox', t('mailbox.inbox'))}${link('sent', t('mailbox.sent'))}${link('drafts', t('compose.drafts'))}${link('write', t('compose.newMessage'))}</nav>`;
 }

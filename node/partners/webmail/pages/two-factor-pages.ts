@@ -128,7 +128,7 @@ ${accountNav(frame, formToken)}`,
 export function recoveryPage(frame: Frame, codes: readonly string[]): string {
   const t = webmailTexts(frame.language);
   return page(
-    { ...frame, here: null },
+    { ...frame, returnPath: null },
     t('twoFactor.recoveryTitle'),
     html`<p>${t('twoFactor.recoveryShown')}</p>
 <ul>${codes.map((code) => html`<li><code>${code}</code></li>`)}</ul>

@@ -20,7 +20,7 @@ export async function withMessage(
   session: Session,
   request: FastifyRequest<MessageRoute>,
   reply: FastifyReply,
-  answer: (message: OpenMessage, stream: Streamed) => Promise<FastifyReply>,
+  respond: (message: OpenMessage, stream: Streamed) => Promise<FastifyReply>,
 ): Promise<FastifyReply> {
   // A browser that fetches what might be wanted next: shown later, it would not count as read.
   if (request.headers['sec-purpose'] !== undefined) return reply.code(503).send();
@@ -34,7 +34,7 @@ export async function withMessage(
     if (isFirst) for (const _ of message.octets.chunks()); // One that is damaged was not read: it throws.
     if (isFirst && !(await session.parent.call<boolean>('mark', { name, what: 'read' })))
       return sendNotFound(session, request, reply);
-    return await answer(message, (bytes) => {
+    return await respond(message, (bytes) => {
       isStreamed = true;
       const out = bytes instanceof Readable ? bytes : Readable.from(copied(bytes), { objectMode: false });
       return out.once('close', () => message.close());

@@ -104,7 +104,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     const problem = await problemOf(password, fields.get('again') ?? '');
     if (problem) return show(request, reply, problem);
     await session.setPassword(password);
-    return reply.redirect(`.${session.wanted}`, 303);
+    return reply.redirect(`.${session.nextPath}`, 303);
   });
 }
 

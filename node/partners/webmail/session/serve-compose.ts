@@ -50,17 +50,17 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
 
   async function take(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const query = readForm(new URL(request.url, 'http://webmail').searchParams) ?? EMPTY_FORM;
-    const message = await pages.about(request, query);
+    const original = await pages.about(request, query);
     try {
-      if (query.kind === 'forward' && message === null) {
+      if (query.kind === 'forward' && original === null) {
         const fields = await readFields(request.raw, request.headers);
         const form = { ...(readForm(fields) ?? EMPTY_FORM), kind: 'new' as const, about: '' };
         const error = webmailTexts(languageOf(request))('compose.originalGone');
         return pages.show(request, reply, 422, { form, draft: draftRefOf(fields), about: null, error });
       }
-      return await receiveMessage(request, reply, query, message);
+      return await receiveMessage(request, reply, query, original);
     } finally {
-      message?.close();
+      original?.close();
     }
   }
 
@@ -68,12 +68,14 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     request: FastifyRequest,
     reply: FastifyReply,
     { kind, about: name }: ComposeForm,
-    item: OriginalMessage | null,
+    original: OriginalMessage | null,
   ): Promise<FastifyReply> {
     const known = [
       ...(await pages.people()).map((person) => person.address),
-      ...(item
-        ? [item.header.writer, ...item.replyTo, ...otherRecipients(item.header, own())].filter(isOurs)
+      ...(original
+        ? [original.header.writer, ...original.replyTo, ...otherRecipients(original.header, own())].filter(
+            isOurs,
+          )
         : []),
     ].map(addressKey);
     const isKnown = (one: string): boolean => known.includes(addressKey(one));
@@ -85,12 +87,12 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       file: (await files()).mail(
         upload,
         () => ({ v: 1, recipients: [...sent.to, ...sent.cc], peerAddress: start.peer }),
-        (sizeBytes, count) => sentHeader(sent, address, sizeBytes, count + (item?.enclosed.length ?? 0)),
+        (sizeBytes, count) => sentHeader(sent, address, sizeBytes, count + (original?.forwarded.length ?? 0)),
       ),
       limits: pages.limits,
       formToken: pages.formToken(),
       fieldsFirst: true,
-      enclosed: item?.enclosed ?? [],
+      forwarded: original?.forwarded ?? [],
       mayBeEmpty: kind === 'forward',
       head(fields) {
         const form = readForm(fields);
@@ -98,9 +100,9 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
         sent = form;
         return {
           ...{ from: address, to: form.to, cc: form.cc, subject: form.subject, atMs: Date.now() },
-          inReplyTo: kind === 'forward' ? '' : (item?.header.messageId ?? ''),
-          references: item?.references ?? '',
-          quoted: item?.quoted ?? '',
+          inReplyTo: kind === 'forward' ? '' : (original?.header.messageId ?? ''),
+          references: original?.references ?? '',
+          quoted: original?.quoted ?? '',
         };
       },
     });
@@ -110,7 +112,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
       const error = pages.problem(request, problem);
       return pages.show(request, reply, status, {
-        ...{ form, draft, about: item, error },
+        ...{ form, draft, about: original, error },
         ...(submission !== undefined && { submission }),
       });
     };
@@ -154,21 +156,21 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const found = draft === null ? null : await composer().drafts.read(draft);
       if (draft !== null && !found) return reply.redirect('./drafts', 303); // Sent, or deleted.
       const form = found?.form ?? readForm(query) ?? EMPTY_FORM;
-      const message = await pages.about(request, form);
+      const original = await pages.about(request, form);
       try {
         const isBegun = found !== null || form.kind === 'new';
-        if (!message && !isBegun) return sendPage(reply, 404, notFoundPage(session.frame(request, null)));
+        if (!original && !isBegun) return sendPage(reply, 404, notFoundPage(session.frame(request, null)));
         const shown =
-          message && !found && form.kind !== 'new'
-            ? initialForm(form.kind, form.about, message.header, own(), message.replyTo)
+          original && !found && form.kind !== 'new'
+            ? initialForm(form.kind, form.about, original.header, own(), original.replyTo)
             : form;
         return await pages.show(request, reply, 200, {
           form: shown,
           draft: found?.place ?? NO_DRAFT,
-          about: message,
+          about: original,
         });
       } finally {
-        message?.close();
+        original?.close();
       }
     });
 
@@ -218,13 +220,13 @@ function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView)
     }
     const draft = draftRefOf(fields);
     try {
-      const { place, isApart } = await composer().drafts.keep(draft, form);
+      const { place, isApart } = await composer().drafts.save(draft, form);
       if (request.headers.accept === 'application/json') return { ...place, isApart };
       const t = webmailTexts(languageOf(request));
       const notice = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
-      const message = await pages.about(request, form);
-      const shown = await pages.show(request, reply, 200, { form, draft: place, about: message, notice });
-      message?.close();
+      const original = await pages.about(request, form);
+      const shown = await pages.show(request, reply, 200, { form, draft: place, about: original, notice });
+      original?.close();
       return shown;
     } catch {
       // A full disk, or a server that ends: the text is still there.

@@ -131,10 +131,12 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
   );
 
   app.get<MessageRoute>('/letters/:name/message.eml', (request, reply) =>
-    withMessage(session, request, reply, async ({ header, octets: bytes }, stream) => {
+    withMessage(session, request, reply, async ({ header, octets }, stream) => {
       const t = webmailTexts(session.frame(request, null).language);
       const name = safeName(`${header.subject || t('mailbox.noSubject')}.eml`, 'message.eml');
-      return reply.headers(fileHeaders({ name, type: 'message/rfc822' }, false)).send(stream(bytes.chunks()));
+      return reply
+        .headers(fileHeaders({ name, type: 'message/rfc822' }, false))
+        .send(stream(octets.chunks()));
     }),
   );
 }
@@ -165,7 +167,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
   );
 
   app.post<MessageRoute>('/letters/:name/pdf', (request, reply) =>
-    withMessage(session, request, reply, async ({ octets: bytes, header }, stream) => {
+    withMessage(session, request, reply, async ({ octets, header }, stream) => {
       const fields = request.body as URLSearchParams;
       const frame = session.frame(request, null);
       const { language, branding } = frame;
@@ -173,7 +175,7 @@ export function servePdf(app: FastifyInstance, session: Session): void {
       const problem =
         fields.get('token') === formToken ? problemOf(password, fields.get('again') ?? '') : 'differ';
       if (problem !== null) return sendPage(reply, 422, form(frame, problem));
-      const read = parseMessage(bytes);
+      const read = parseMessage(octets);
       if (!read) return sendNotFound(session, request, reply);
       // Nine of ten sessions never need it, and it is larger than all else.
       const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');

@@ -51,7 +51,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
   }
 
   async function show(request: FastifyRequest, reply: FastifyReply, isWrong: boolean): Promise<FastifyReply> {
-    const factor = session.second();
+    const factor = session.secondFactor();
     const code: TwoFactorPrompt['code'] = hasSecondFactor(factor)
       ? factor.app
         ? 'app'
@@ -69,7 +69,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
 
   /** The factor as it is then; null: wrong. */
   function proven(form: URLSearchParams): SecondFactor | null {
-    const factor = session.second();
+    const factor = session.secondFactor();
     const code = form.get('code') ?? '';
     const passkey = form.get('passkey') ?? '';
     if (!hasSecondFactor(factor)) return isMailed(code) ? factor : null;
@@ -98,7 +98,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, ste
     const factor = proven(form);
     if (factor !== null) {
       isEntered = true;
-      if (factor !== session.second()) await session.setSecond(factor);
+      if (factor !== session.secondFactor()) await session.setSecondFactor(factor);
       await step.enter();
       return reply.redirect(`./${step.next()}`, 303);
     }
@@ -122,7 +122,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     reply: FastifyReply,
     problem: Parameters<typeof secondFactorPage>[4],
   ): FastifyReply {
-    const factor = session.second();
+    const factor = session.secondFactor();
     const passkeyChallenge = {
       ...{
         act: 'make' as const,
@@ -149,12 +149,12 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     reply: FastifyReply,
     factor: SecondFactor,
   ): Promise<FastifyReply> {
-    if (hasSecondFactor(session.second())) {
-      await session.setSecond(factor);
+    if (hasSecondFactor(session.secondFactor())) {
+      await session.setSecondFactor(factor);
       return reply.redirect('./second', 303);
     }
     const { codes, digests } = newRecoveryCodes();
-    await session.setSecond({ ...factor, recovery: digests });
+    await session.setSecondFactor({ ...factor, recovery: digests });
     return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
   }
 
@@ -175,7 +175,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
   app.post('/account/app', async (request, reply) => {
     const form = formOf(request, session);
     if (!form) return reply.code(403).send();
-    const factor = session.second();
+    const factor = session.secondFactor();
     if (factor.app) return reply.redirect('./second', 303);
     const atMs = Date.now() + start.clockLateMs;
     const usedStep = totpStepOf(secret, form.get('code') ?? '', 0, atMs);
@@ -186,7 +186,7 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
   app.post('/account/passkey', async (request, reply) => {
     const form = formOf(request, session);
     if (!form) return reply.code(403).send();
-    const factor = session.second();
+    const factor = session.secondFactor();
     const created = newPasskey(form.get('passkey') ?? '', challenge, placeOf(start.shared.url), Date.now());
     challenge = randomBytes(32).toString('base64url');
     const isNew =
@@ -198,9 +198,9 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
   });
 
   app.post('/account/recovery', async (request, reply) => {
-    if (!formOf(request, session) || !hasSecondFactor(session.second())) return reply.code(403).send();
+    if (!formOf(request, session) || !hasSecondFactor(session.secondFactor())) return reply.code(403).send();
     const { codes, digests } = newRecoveryCodes();
-    await session.setSecond({ ...session.second(), recovery: digests });
+    await session.setSecondFactor({ ...session.secondFactor(), recovery: digests });
     return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
   });
 
@@ -209,13 +209,13 @@ export function serveSecondFactor(app: FastifyInstance, session: Session): void 
     if (!form || !(await session.isPassword(form.get('password') ?? '')))
       return show(request, reply, 'password');
     const what = form.get('what');
-    const before = session.second();
+    const before = session.secondFactor();
     const left: SecondFactor = {
       ...before,
       app: what === 'app' ? null : before.app,
       passkeys: before.passkeys.filter((_, i) => String(i) !== what),
     };
-    await session.setSecond(hasSecondFactor(left) ? left : NO_SECOND_FACTOR);
+    await session.setSecondFactor(hasSecondFactor(left) ? left : NO_SECOND_FACTOR);
     return reply.redirect('./second', 303);
   });
 }

@@ -70,7 +70,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     mailbox: () => opened(mailbox),
     formToken: randomBytes(16).toString('base64url'),
     mustChange: start.mustChange,
-    wanted: '/inbox',
+    nextPath: '/inbox',
     privateKey: () => opened(privateKey),
     boxKey: () => opened(boxKey),
     async isPassword(password) {
@@ -88,15 +88,15 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
       guesses = 0;
       session.mustChange = false;
     },
-    second: () => second,
-    async setSecond(factor) {
+    secondFactor: () => second,
+    async setSecondFactor(factor) {
       await parent.call('keepSecond', { sealed: sealSecondFactor(factor, start.publicKey) });
       second = factor;
     },
-    frame(request, here) {
+    frame(request, returnPath) {
       const language = request.headers[LANGUAGE_HEADER] as Language;
       const root = rootOf(request);
-      const frame = { language, branding: start.shared.looks[language], root, here };
+      const frame = { language, branding: start.shared.looks[language], root, returnPath };
       if (session.mustChange || mailbox === null) return frame;
       const more = moreOf(frame);
       return { ...frame, more: start.ofPdf && more ? { ...more, nav: html`` } : more };
@@ -126,7 +126,7 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     idle = setTimeout(() => process.exit(0), IDLE_MS);
     if (!session.mustChange || route === '/password') return;
     const place = pathOf(request);
-    if (/^\/letters\/[\w.-]+$/.test(place)) session.wanted = place;
+    if (/^\/letters\/[\w.-]+$/.test(place)) session.nextPath = place;
     return reply.redirect(`${root}password`, 303);
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
@@ -154,9 +154,9 @@ export async function serveSession(given: SessionStart, parent: ParentCalls, log
     privateKey = found;
     boxKey = boxPrivateKey(found);
     second = openSecondFactor(start.second, boxKey);
-    const isWhole = start.ofPdf || (!hasSecondFactor(second) && start.shared.secondFactor === 'none');
-    if (isWhole) await enter();
-    return reply.code(isWhole ? 204 : 202).send();
+    const isComplete = start.ofPdf || (!hasSecondFactor(second) && start.shared.secondFactor === 'none');
+    if (isComplete) await enter();
+    return reply.code(isComplete ? 204 : 202).send();
   });
   serveTwoFactorPrompt(app, session, {
     enter,

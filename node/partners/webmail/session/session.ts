@@ -29,16 +29,16 @@ export interface Session {
   readonly formToken: string;
   mustChange: boolean;
   /** Where the partner goes when the password is changed: to the letter whose link it was. */
-  wanted: string;
+  nextPath: string;
   /** PKCS#8; to lock it with another password. */
   readonly privateKey: () => Buffer;
   readonly boxKey: () => KeyObject;
   /** Again, before something that cannot be taken back. */
   isPassword(password: string): Promise<boolean>;
   setPassword(password: string): Promise<void>;
-  readonly second: () => SecondFactor;
-  setSecond(factor: SecondFactor): Promise<void>;
-  frame(request: FastifyRequest, here: string | null): Frame;
+  readonly secondFactor: () => SecondFactor;
+  setSecondFactor(factor: SecondFactor): Promise<void>;
+  frame(request: FastifyRequest, returnPath: string | null): Frame;
   /** When the answer is out, the process ends, and with it all that was readable. */
   endAfter(reply: FastifyReply): void;
 }

@@ -26,7 +26,7 @@ type Named = Pick<ItemRow, 'name' | 'version'>;
 export interface ItemFiles {
   folderOf(mailbox: string): string;
   pathOf(mailbox: string, item: Named): string;
-  isThere(mailbox: string, item: Named): boolean;
+  exists(mailbox: string, item: Named): boolean;
   /** Synced. Rejects with `StoreFull`; nothing is left of one that breaks off. */
   write(content: AsyncIterable<Uint8Array>): Promise<Draft>;
   /** Durable when it resolves. */
@@ -57,7 +57,7 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
   return {
     folderOf,
     pathOf,
-    isThere: (mailbox, item) => statSync(pathOf(mailbox, item), { throwIfNoEntry: false }) !== undefined,
+    exists: (mailbox, item) => statSync(pathOf(mailbox, item), { throwIfNoEntry: false }) !== undefined,
     async write(content) {
       if (freeBytes() < freeBytesMin) throw new StoreFull('the disk is full');
       const path = join(incoming, randomBytes(16).toString('hex'));

@@ -84,7 +84,7 @@ export class MailboxStore {
     return (await this.#rows.get<MailboxRow>(mailboxKey(mailbox))) ?? null;
   }
 
-  async keepMailbox(record: MailboxRecord): Promise<void> {
+  async putMailbox(record: MailboxRecord): Promise<void> {
     await this.mergeMailbox({ record, chosen: null });
   }
 
@@ -137,7 +137,7 @@ export class MailboxStore {
   }
 
   /** `content` is read to its end in any case. The same one again changes nothing. */
-  async keepItem(
+  async putItem(
     mailbox: string,
     given: Omit<ItemRow, 'sizeBytes'>,
     content: AsyncIterable<Uint8Array>,
@@ -162,7 +162,7 @@ export class MailboxStore {
   /** Whether the octets of `row` are needed here: they are newer, or those that were here are lost. */
   isWanted(mailbox: string, known: ItemRow | null, row: ItemRow): boolean {
     if (row.goneAtMs !== undefined || known?.goneAtMs !== undefined) return false;
-    return known === null || isNewer(known, row) || !this.#files.isThere(mailbox, known);
+    return known === null || isNewer(known, row) || !this.#files.exists(mailbox, known);
   }
 
   /** What is known of an item whose octets are here, or are not needed. */
@@ -240,7 +240,7 @@ export class MailboxStore {
     return keys.map((key) => key.slice(mailboxKey('').length));
   }
 
-  get files(): Pick<ItemFiles, 'list' | 'isThere' | 'remove' | 'freeBytes'> {
+  get files(): Pick<ItemFiles, 'list' | 'exists' | 'remove' | 'freeBytes'> {
     return this.#files;
   }
 

@@ -45,7 +45,7 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
   const beganMs = nowMs();
   const at = (name: string): string => join(folder, `${name}${SUFFIX}`);
   const holderOf = (name: string): string => join(folder, `${name}${HOLDER_SUFFIX}`);
-  const isThere = (name: string): boolean => statSync(at(name), { throwIfNoEntry: false }) !== undefined;
+  const exists = (name: string): boolean => statSync(at(name), { throwIfNoEntry: false }) !== undefined;
   const notifyWaiting = (name: string): void => {
     for (const one of [...waiting]) if (one.name === name) one.end();
   };
@@ -60,7 +60,7 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
           sizeBytes: statSync(join(folder, file)).size,
         })),
     fetch(name, gateway) {
-      if (!NAME.test(name) || !isThere(name)) return null;
+      if (!NAME.test(name) || !exists(name)) return null;
       const holder = readTextIfExists(holderOf(name));
       if (holder === gateway) return at(name);
       if (holder !== null && nowMs() - (heardMs.get(holder) ?? beganMs) < SILENT_MS) return null;
@@ -74,7 +74,7 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
       for (const notify of listeners) notify();
     },
     kept(name) {
-      if (!NAME.test(name) || !isThere(name)) return;
+      if (!NAME.test(name) || !exists(name)) return;
       keptOnes.add(name);
       notifyWaiting(name);
     },
@@ -95,7 +95,7 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
         const one = { name, end: () => end(true) };
         const timer = setTimeout(() => end(false), withinMs);
         waiting.add(one);
-        if (keptOnes.has(name) || !isThere(name)) end(true);
+        if (keptOnes.has(name) || !exists(name)) end(true);
       }),
     heard: (gateway) => void heardMs.set(gateway, nowMs()),
     onPut(notify) {

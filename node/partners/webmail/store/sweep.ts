@@ -3,8 +3,10 @@
  * crash, or after rows were lost) and gets a new row. A row without a file is reported, so that the other server can
  * restore it.
  */
+
 import { statSync } from 'node:fs';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ItemRow } from './mailbox-rows.ts';
 import type { MailboxStore } from './mailbox-store.ts';
 
@@ -64,7 +66,7 @@ export async function compareFiles(store: MailboxStore, nowMs: number, keepMs: n
       }
     }
     for (const row of await store.items(mailbox))
-      if (!store.files.isThere(mailbox, row)) lost.push({ mailbox, row });
+      if (!store.files.exists(mailbox, row)) lost.push({ mailbox, row });
   }
   return lost;
 }
@@ -72,11 +74,8 @@ export async function compareFiles(store: MailboxStore, nowMs: number, keepMs: n
 export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
   let lost: LostItem[] = [];
   let comparedAtMs = Number.NEGATIVE_INFINITY;
-  let timer: NodeJS.Timeout | undefined;
-  let stopped = false;
-  let running: Promise<void> = Promise.resolve();
 
-  async function turn(): Promise<void> {
+  async function sweep(): Promise<void> {
     const now = nowMs();
     if (now === null) return;
     await removeDue(store, now);
@@ -85,24 +84,12 @@ export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
     lost = await compareFiles(store, now, keepMs());
     if (lost.length > 0) log.error({ mails: lost.length }, 'message files are missing from the disk');
   }
-  function later(): void {
-    if (stopped) return;
-    timer = setTimeout(() => {
-      running = turn()
-        .catch((error: Error) => log.error({ error: error.message }, 'mailbox sweep failed'))
-        .finally(later);
-    }, EXPIRE_EVERY_MS);
-  }
-  later();
+  const jobs = startJobs(log, [{ name: 'mailbox sweep', intervalMs: EXPIRE_EVERY_MS, run: sweep }]);
   return {
     lost() {
-      lost = lost.filter(({ mailbox, row }) => !store.files.isThere(mailbox, row));
+      lost = lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row));
       return lost;
     },
-    async stop() {
-      stopped = true;
-      clearTimeout(timer);
-      await running;
-    },
+    stop: jobs.stop,
   };
 }

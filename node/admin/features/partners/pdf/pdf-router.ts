@@ -1,8 +1,8 @@
 /** Procedures about PDF mail: passwords of pairs, policy, templates, figures. */
 
 import { z } from 'zod';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
-import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
 import { templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
@@ -88,7 +88,7 @@ export const pdfRouter = router({
       z.strictObject({
         domain,
         template: templateSchema,
-        language: z.enum(PDF_LANGUAGES),
+        language: z.enum(LANGUAGES),
         sheet: z.enum(['cover', 'last', 'mail', 'notice', 'invitation']),
       }),
     )

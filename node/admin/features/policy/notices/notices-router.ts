@@ -1,7 +1,7 @@
 /** Procedures about the texts of notices. */
 import { z } from 'zod';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { NOTICE_KINDS, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
-import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
 import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 
 const domain = line(253).min(1);
@@ -16,7 +16,7 @@ export const noticesRouter = router({
       z.strictObject({
         domain,
         template: noticeTemplateSchema,
-        language: z.enum(PDF_LANGUAGES),
+        language: z.enum(LANGUAGES),
         kind: z.enum(NOTICE_KINDS),
       }),
     )

@@ -3,8 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
-import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import { readByPdfJs } from '../../../../support/node/formats/pdf/pdf-reader.ts';
 import {
@@ -218,7 +218,7 @@ describe('the PDF of a mail', () => {
       nl: 'Veilig antwoorden',
       fr: 'Répondre en sécurité',
     };
-    for (const language of PDF_LANGUAGES) {
+    for (const language of LANGUAGES) {
       const template = {
         ...standardTemplate('Lake Clinic', language),
         page: 'a4' as const,

@@ -1,7 +1,7 @@
 /** What a mail program shows beside the text: pictures, invitations, forwarded mails; in their order. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { PdfLanguage } from '#domain/partners/pdf/template.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { mailOf, part, pdfFixture, pdfOf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 interface Seen {
@@ -10,7 +10,7 @@ interface Seen {
   readonly pictures: number;
 }
 
-function seen(mail: Buffer, language: PdfLanguage = 'en'): Seen {
+function seen(mail: Buffer, language: Language = 'en'): Seen {
   return withPdf(pdfOf(mail, { language }), (disk) => {
     disk.check();
     const pictures = disk.opened().match(/\/Subtype \/Image/g)?.length ?? 0;
@@ -62,7 +62,7 @@ const calendar = (lines: readonly string[], method = 'REQUEST') =>
       '',
     ].join('\r\n'),
   );
-const invited = (lines: readonly string[], language: PdfLanguage = 'en', method?: string) =>
+const invited = (lines: readonly string[], language: Language = 'en', method?: string) =>
   seen(
     mailOf('Talk', 'multipart/alternative', [text('Please bring the papers.'), calendar(lines, method)]),
     language,

@@ -110,7 +110,7 @@ describe('the portal', () => {
     const locked = await post('answer/link', new URLSearchParams({ password: 'x' }));
     assert.equal(locked.status, 429);
     assert.match(await locked.text(), /5 Stunden/);
-    signedIn = { kind: 'signed-in', session: 'good', letter: LETTER };
+    signedIn = { kind: 'signed-in', session: 'good', messageKey: LETTER };
     const right = await post('answer/link', new URLSearchParams({ password: 'x' }));
     assert.equal(right.status, 303);
     assert.equal(right.headers.get('location'), `../letter/${LETTER}/reply`);

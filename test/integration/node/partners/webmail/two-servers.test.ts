@@ -51,14 +51,13 @@ async function areSame(): Promise<boolean> {
 describe('two webmail servers', () => {
   it('hold the same after they were apart: mails, marks, drafts, removed ones, passwords', async () => {
     for (const { store } of [one, two]) {
-      await store.keepMailbox(recordOf());
-      for (const name of ['m.both', 'm.removed'])
-        await store.keepItem(MAILBOX, mailNamed(name), octets(name));
+      await store.putMailbox(recordOf());
+      for (const name of ['m.both', 'm.removed']) await store.putItem(MAILBOX, mailNamed(name), octets(name));
     }
-    await one.store.keepItem(MAILBOX, mailNamed('m.one'), octets('only one had it'));
-    await one.store.keepItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at one'));
-    await two.store.keepItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at two'));
-    await two.store.keepItem(MAILBOX, mailNamed('s.sent'), octets('sent'));
+    await one.store.putItem(MAILBOX, mailNamed('m.one'), octets('only one had it'));
+    await one.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at one'));
+    await two.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at two'));
+    await two.store.putItem(MAILBOX, mailNamed('s.sent'), octets('sent'));
     await two.store.choose(MAILBOX, chosenLock, 50);
     const read = (await one.store.item(MAILBOX, 'm.both')) ?? assert.fail();
     await one.store.mergeItem(MAILBOX, { ...read, readAtMs: 20 });
@@ -79,7 +78,7 @@ describe('two webmail servers', () => {
   });
 
   it('are quiet when all is the same', async () => {
-    await one.store.keepMailbox(recordOf());
+    await one.store.putMailbox(recordOf());
     await followBoth();
     await soon(areSame);
     const before = [one.store.last, two.store.last];
@@ -87,7 +86,7 @@ describe('two webmail servers', () => {
     await soon(areSame);
     assert.ok(one.store.last > (before[0] ?? 0));
     const after = [one.store.last, two.store.last];
-    await two.store.keepMailbox(recordOf('b'.repeat(32)));
+    await two.store.putMailbox(recordOf('b'.repeat(32)));
     await soon(async () => (await one.store.mailbox('b'.repeat(32))) !== null);
     assert.equal(
       (await one.store.changes(after[0] ?? 0, 10)).length,
@@ -97,9 +96,9 @@ describe('two webmail servers', () => {
   });
 
   it('are two again after one has burned down, with all passwords', async () => {
-    await one.store.keepMailbox(recordOf());
+    await one.store.putMailbox(recordOf());
     await one.store.choose(MAILBOX, chosenLock, 50);
-    for (let i = 0; i < 30; i++) await one.store.keepItem(MAILBOX, mailNamed(`m.${i}`), octets(`mail ${i}`));
+    for (let i = 0; i < 30; i++) await one.store.putItem(MAILBOX, mailNamed(`m.${i}`), octets(`mail ${i}`));
     await followBoth();
     await soon(areSame);
     await one.remove();
@@ -118,18 +117,18 @@ describe('two webmail servers', () => {
     const { merge } = two.failed;
     two.failed.merge = () => assert.fail('not taken');
     one.failed.attempt('mia', 'net', Date.now());
-    await one.store.keepMailbox(recordOf());
+    await one.store.putMailbox(recordOf());
     await followBoth();
     await soon(areSame);
     two.failed.merge = merge;
-    await one.store.keepMailbox(recordOf('b'.repeat(32)));
+    await one.store.putMailbox(recordOf('b'.repeat(32)));
     await soon(() => two.failed.since('').failures.some(([, account]) => account === 'mia'));
   });
 
   it('give each other files that a disk has lost', async () => {
     for (const { store } of [one, two]) {
-      await store.keepMailbox(recordOf());
-      await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+      await store.putMailbox(recordOf());
+      await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     }
     const row = (await one.store.item(MAILBOX, 'm.1')) ?? assert.fail();
     rmSync(one.store.fileOf(MAILBOX, row));

@@ -44,7 +44,7 @@ export async function scriptedDirectory(
         size !== null && size <= waiting.length;
         size = sizeOfMessage(waiting)
       ) {
-        const { id, request, answer: tag } = readMessage(waiting.subarray(0, size));
+        const { id, request, responseTag: tag } = readMessage(waiting.subarray(0, size));
         waiting = waiting.subarray(size);
         if (request.kind !== 'search') {
           socket.write(resultMessage(id, tag, RESULT.success, ''));

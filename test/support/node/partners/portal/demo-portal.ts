@@ -16,7 +16,7 @@ export const LETTER = 'letter-of-doctor';
 export const valid: Extract<SessionView, { kind: 'valid' }> = {
   kind: 'valid',
   session: 'renewed',
-  letter: LETTER,
+  messageKey: LETTER,
   name: 'session-name',
   formToken: 'form-token',
   sender: 'doctor@clinic.example',

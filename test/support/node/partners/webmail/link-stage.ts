@@ -65,7 +65,7 @@ export async function testServer(
     pageEndsAtMs: () => null,
     ...{ address, port, identity, failed, store, posts, log, freeBytesMin },
     pairing: openPairing(folder, Date.now),
-    sweep: { lost: () => lost.filter(({ mailbox, row }) => !store.files.isThere(mailbox, row)) },
+    sweep: { lost: () => lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row)) },
     time: gatewayTime(),
     recall: async () => {},
     onSettings: (told) => {

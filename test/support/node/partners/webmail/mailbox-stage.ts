@@ -136,7 +136,7 @@ export async function mailboxStage(): Promise<MailboxStage> {
       const item = { name: `${kind}.${count}`, version: 1, atMs, expiresAtMs };
       const sealer = new Sealer(publicKey);
       const sealed = [...sealer.begin(headerOf(bytes, atMs)), ...sealer.push(bytes), ...sealer.end()];
-      await store.keepItem(
+      await store.putItem(
         mailbox,
         item,
         (async function* () {

@@ -1,12 +1,12 @@
 /** Notices to senders: which mail, what each recipient got, in words that are true for each. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { type RecipientOutcome, senderNotice } from '#domain/partners/pdf/sender-notice.ts';
-import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
 
 const noticeOf = (
   outcome: RecipientOutcome,
-  language: (typeof PDF_LANGUAGES)[number] = 'en',
+  language: (typeof LANGUAGES)[number] = 'en',
   subject = 'Invoice 4711',
 ) =>
   senderNotice({
@@ -15,7 +15,7 @@ const noticeOf = (
   });
 
 describe('the notice to a sender', () => {
-  for (const language of PDF_LANGUAGES) {
+  for (const language of LANGUAGES) {
     it(`names the mail and who writes (${language})`, () => {
       const { fromName, subject, text } = noticeOf(
         { kind: 'pdf', password: { kind: 'told', text: 'k7qm-2xwd', isRenewed: false } },

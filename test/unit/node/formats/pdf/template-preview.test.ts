@@ -1,7 +1,7 @@
 /** A template as it would look: the pages' own layout as a picture, texts in each language, and nothing that acts in it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { PDF_LANGUAGES } from '#domain/partners/pdf/template.ts';
+import { LANGUAGES } from '#domain/kernel/language.ts';
 import { EMPTY_TEMPLATE, templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { templatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 import { pdfFixture } from '../../../../support/node/formats/pdf/pdf-tools.ts';
@@ -42,7 +42,7 @@ describe('the preview of a template', () => {
   });
 
   it('shows the mails around the PDF in each language, with no password of anybody', () => {
-    for (const language of PDF_LANGUAGES) {
+    for (const language of LANGUAGES) {
       for (const sheet of ['mail', 'notice', 'invitation'] as const) {
         const made = templatePreview({ ...base, language, sheet }, NOW);
         assert.ok(

@@ -29,8 +29,8 @@ it('a letter is marked as read when its sender will hear of it, not before', asy
     null as never,
   );
   try {
-    await store.keepMailbox(recordOf());
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('a letter'));
+    await store.putMailbox(recordOf());
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('a letter'));
     const read = { name: 'm.1', what: 'read' } as const;
     await assert.rejects(calls.mark(read), /no space left/);
     assert.equal((await store.item(MAILBOX, 'm.1'))?.readAtMs, undefined);
@@ -58,7 +58,7 @@ it('a password that was chosen is told again at the next sign-in, as the same ch
   };
   const calls = mailboxCalls(parts as never, session as never, new Map(), null as never);
   try {
-    await store.keepMailbox(recordOf());
+    await store.putMailbox(recordOf());
     await calls.opened({ about: '' });
     assert.equal(notes.length, 0, 'the password is still the one from inside');
     await calls.choose({ lock: chosenLock });

@@ -31,7 +31,7 @@ let store: MailboxStore;
 beforeEach(async () => {
   place = storeFolder();
   store = await place.open();
-  await store.keepMailbox(recordOf());
+  await store.putMailbox(recordOf());
 });
 afterEach(async () => {
   await store.close().catch(() => {});
@@ -46,8 +46,8 @@ const names = async (): Promise<string[]> => (await store.items(MAILBOX)).map(({
 
 describe('a mail in the store', () => {
   it('is there after the next start, once, however often it came', async () => {
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sea', 'led'));
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('another try'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sea', 'led'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('another try'));
     const { id, last } = store;
     await store.close();
     store = await place.open();
@@ -62,30 +62,30 @@ describe('a mail in the store', () => {
       yield Buffer.from('half');
       throw new Error('aborted');
     };
-    await assert.rejects(store.keepItem(MAILBOX, mailNamed('m.1'), broken()), /aborted/);
+    await assert.rejects(store.putItem(MAILBOX, mailNamed('m.1'), broken()), /aborted/);
     assert.deepEqual(await names(), []);
     assert.deepEqual(readdirSync(join(place.folder, 'incoming')), []);
   });
 
   it('is written by many at once', async () => {
     const all = Array.from({ length: 100 }, (_, i) => `m.${i}`);
-    await Promise.all(all.map((name) => store.keepItem(MAILBOX, mailNamed(name), octets(name))));
+    await Promise.all(all.map((name) => store.putItem(MAILBOX, mailNamed(name), octets(name))));
     assert.deepEqual(await names(), all.sort());
     assert.equal(store.counts.items, 100);
   });
 
   it('goes with its file when its owner removes it, and does not come back', async () => {
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     const row = (await store.item(MAILBOX, 'm.1')) ?? assert.fail();
     await store.mergeItem(MAILBOX, { ...row, goneAtMs: 5 });
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     assert.deepEqual(await names(), []);
     assert.ok(!existsSync(store.fileOf(MAILBOX, row)));
   });
 
   it('goes when its time is over, and its row when no server can have it any more', async () => {
-    await store.keepItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), octets('sealed'));
-    await store.keepItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), octets('sealed'));
     await removeDue(store, DAY_MS);
     assert.deepEqual(await names(), ['m.2']);
     assert.equal((await store.item(MAILBOX, 'm.1'))?.goneAtMs, 5000);
@@ -99,8 +99,8 @@ describe('a mail in the store', () => {
 describe('a draft in the store', () => {
   it('is the last one that was written, in one file', async () => {
     for (const version of [1, 2, 3])
-      await store.keepItem(MAILBOX, mailNamed('d.1', { version }), octets(`text ${version}`));
-    await store.keepItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('late'));
+      await store.putItem(MAILBOX, mailNamed('d.1', { version }), octets(`text ${version}`));
+    await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('late'));
     assert.equal(await textOf('d.1'), 'text 3');
     assert.equal(readdirSync(store.folderOf(MAILBOX)).length, 1);
   });
@@ -108,10 +108,10 @@ describe('a draft in the store', () => {
 
 describe('a mailbox with another key', () => {
   it('loses what nobody can read any more, and nothing else', async () => {
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('to the old key'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('to the old key'));
     await store.choose(MAILBOX, chosenLock, 7);
-    await store.keepMailbox(recordOf(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
-    await store.keepItem(MAILBOX, mailNamed('m.2'), octets('to the new one'));
+    await store.putMailbox(recordOf(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
+    await store.putItem(MAILBOX, mailNamed('m.2'), octets('to the new one'));
     assert.deepEqual(await names(), ['m.2']);
     assert.equal((await store.mailbox(MAILBOX))?.chosen, null);
   });
@@ -119,8 +119,7 @@ describe('a mailbox with another key', () => {
 
 describe('a damaged disk', () => {
   it('is told at the start when rows are missing', async () => {
-    for (const name of ['m.1', 'm.2', 'm.3'])
-      await store.keepItem(MAILBOX, mailNamed(name), octets('sealed'));
+    for (const name of ['m.1', 'm.2', 'm.3']) await store.putItem(MAILBOX, mailNamed(name), octets('sealed'));
     await store.close();
     const rows = join(place.folder, 'rows');
     const manifest = readdirSync(rows).find((file) => file.startsWith('MANIFEST')) ?? assert.fail();
@@ -129,12 +128,12 @@ describe('a damaged disk', () => {
   });
 
   it('costs no mail when the rows are made anew: each file gets its own again', async () => {
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     const file = store.fileOf(MAILBOX, { name: 'm.1', version: 1 });
     await store.close();
     rmSync(join(place.folder, 'rows'), { recursive: true });
     store = await place.open();
-    await store.keepMailbox(recordOf());
+    await store.putMailbox(recordOf());
     const old = new Date(Date.now() - DAY_MS);
     utimesSync(file, old, old);
     assert.deepEqual(await compareFiles(store, Date.now(), 90 * DAY_MS), []);
@@ -142,16 +141,16 @@ describe('a damaged disk', () => {
   });
 
   it('names mails whose files are gone, and takes them again', async () => {
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     rmSync(store.fileOf(MAILBOX, { name: 'm.1', version: 1 }));
     const [lost] = await compareFiles(store, Date.now(), DAY_MS);
     assert.equal(lost?.row.name, 'm.1');
-    await store.keepItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     assert.equal(await textOf('m.1'), 'sealed');
   });
 
   it('removes files that a crash has left behind', async () => {
-    await store.keepItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('new'));
+    await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('new'));
     const left = store.fileOf(MAILBOX, { name: 'd.1', version: 1 });
     writeFileSync(left, 'old');
     utimesSync(left, 1, 1);
@@ -164,6 +163,6 @@ describe('a damaged disk', () => {
 describe('a store that is closed', () => {
   it('refuses the write of a request that was still under way, and does not end the process', async () => {
     await store.close();
-    await assert.rejects(store.keepMailbox(recordOf('b'.repeat(32))), /closed/);
+    await assert.rejects(store.putMailbox(recordOf('b'.repeat(32))), /closed/);
   });
 });

@@ -38,7 +38,7 @@ describe('the clock of letters', () => {
 
   async function keep(name: string, more: Partial<ItemRow> = {}): Promise<void> {
     const item = { name, version: 1, atMs: 0, expiresAtMs: 90 * DAY_MS, ...more };
-    await store.keepItem(
+    await store.putItem(
       MAILBOX,
       item,
       (async function* () {
@@ -88,7 +88,7 @@ describe('the clock of letters', () => {
 
   it('says what came into a mailbox that its owner had closed, and what a new account cannot open', async () => {
     const closed = { ...NO_OWNER_ROW, closedSeries: 1 };
-    await store.keepMailbox(recordOf());
+    await store.putMailbox(recordOf());
     await keep('m.before');
     assert.deepEqual(await said(0), []);
     await store.mergeMailbox({ record: recordOf(), chosen: null, owner: closed });
@@ -96,12 +96,12 @@ describe('the clock of letters', () => {
     assert.deepEqual(await said(1), [], 'another server may know that it was read, or of a new password');
     assert.deepEqual(await said(600_001), ['ended m.before', 'ended m.late']);
     assert.deepEqual(await store.items(MAILBOX), []);
-    await store.keepMailbox(recordOf(MAILBOX, { series: 2 }));
+    await store.putMailbox(recordOf(MAILBOX, { series: 2 }));
     await keep('m.next');
     assert.deepEqual(await said(2_000_000), []);
     const unreadable: string[] = [];
     store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
-    await store.keepMailbox(recordOf(MAILBOX, { series: 3, publicKey: 'n'.repeat(43) }));
+    await store.putMailbox(recordOf(MAILBOX, { series: 3, publicKey: 'n'.repeat(43) }));
     assert.deepEqual(unreadable, ['m.next']);
     assert.deepEqual(await said(2_000_001), []);
   });
