@@ -17,8 +17,8 @@ export class UpgradeProjection implements Projection<RequestedUpgrade | null> {
     const change = decodeEvent<UpgradeEvent>(upgradeDecider, event);
     const upgrade = upgradeDecider.evolve(this.last, change);
     const { actor, reason, atMs: begunAtMs } = event;
-    const asked = change.type === 'UpgradeBegun' ? { actor, reason, begunAtMs } : this.last;
-    this.last = upgrade && asked && { ...asked, ...upgrade };
+    const origin = change.type === 'UpgradeBegun' ? { actor, reason, begunAtMs } : this.last;
+    this.last = upgrade && origin && { ...origin, ...upgrade };
   }
 
   save(): RequestedUpgrade | null {

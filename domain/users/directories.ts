@@ -210,7 +210,7 @@ export const directoriesDecider: Decider<
   zero: new Map(),
   decide,
   evolve,
-  schemas: { DirectorySet: 1, DirectoryRemoved: 1, DirectoryStarted: 1, DirectoryConditionTold: 1 },
+  schemas: { DirectorySet: 1, DirectoryRemoved: 1, DirectoryStarted: 1, DirectoryConditionTold: 1 }, // legacy name
 };
 
 function decide(

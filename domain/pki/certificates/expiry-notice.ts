@@ -41,5 +41,5 @@ export const expiryNoticeDecider: Decider<
     return fresh.length === 0 ? accept() : accept({ type: 'EndingsTold', things: fresh, at });
   },
   evolve: (notified, { things }) => new Set([...notified, ...things.map(nameOf)]),
-  schemas: { EndingsTold: 1 },
+  schemas: { EndingsTold: 1 }, // legacy name
 };

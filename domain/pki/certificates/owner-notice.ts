@@ -44,7 +44,7 @@ export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, O
     if (event.type === 'OwnerNoticesChosen') return { ...state, wanted: event.wanted };
     return { ...state, notified: new Set([...state.notified, ...event.things.map(nameOf)]) };
   },
-  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 },
+  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 }, // legacy name
 };
 
 function decide(

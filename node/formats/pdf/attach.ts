@@ -50,12 +50,7 @@ const DEFLATED = /^(?:text\/|message\/|application\/(?:json|xml|rtf|postscript))
 const DEFLATED_OCTETS_MAX = 2_000_000;
 
 /** A part of the mail as a file; `fallback` is its name where the mail gives none. */
-export function fileOfPart(
-  octets: Octets,
-  entity: MimeEntity,
-  given: string,
-  fallback: string,
-): AttachedFile {
+function fileOfPart(octets: Octets, entity: MimeEntity, given: string, fallback: string): AttachedFile {
   const type = entity.contentType.value;
   const encoded = entity.end - entity.bodyStart;
   return {

@@ -31,7 +31,7 @@ export interface CaSettings {
 }
 
 /** RSA: what every mail program of the last twenty years reads (gpgsm and NSS). TLS clients all know P-256. */
-export const CA_KEYS_DEFAULT: Pick<CaSettings, 'rootKey' | 'issuingKey' | 'serversKey' | 'personKey'> = {
+const CA_KEYS_DEFAULT: Pick<CaSettings, 'rootKey' | 'issuingKey' | 'serversKey' | 'personKey'> = {
   rootKey: { type: 'rsa', bits: 4096 },
   issuingKey: { type: 'rsa', bits: 3072 },
   serversKey: { type: 'ec', curve: 'P-256' },

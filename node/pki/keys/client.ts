@@ -17,7 +17,7 @@ export interface KeysClient extends KeysPort {
 }
 
 /** Calls over one of the sockets of the `keys` process, repeated while it restarts. */
-export const keysCaller = <Method extends string>(
+const keysCaller = <Method extends string>(
   socketPath: string,
   restartWaitMs: number = RESTART_WAIT_MS,
 ): RetryingClient<Method> =>

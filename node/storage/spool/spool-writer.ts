@@ -90,11 +90,11 @@ export class SpoolWriter {
       await mail.commit(header, beside);
     } catch (error) {
       if (error instanceof SpoolError) throw error; // Of `beside`.
-      throw this.#judge(error as NodeJS.ErrnoException);
+      throw this.#classify(error as NodeJS.ErrnoException);
     }
   }
 
-  #judge(error: NodeJS.ErrnoException): SpoolError {
+  #classify(error: NodeJS.ErrnoException): SpoolError {
     if (FULL_CODES.includes(error.code ?? '')) {
       this.#freeCheckedMs = Number.NEGATIVE_INFINITY;
       return new SpoolError('spool-full', error.message);

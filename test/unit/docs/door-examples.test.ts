@@ -21,7 +21,7 @@ const examples = blocks.flatMap((source) =>
 );
 
 const port = connectionRulesService({
-  models: { door: doorDecider.zero },
+  models: { connectionPolicy: doorDecider.zero },
   settings: settingsSchema.parse({}),
   layout: {},
 } as unknown as ServiceDeps);

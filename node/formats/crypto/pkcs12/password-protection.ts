@@ -12,7 +12,7 @@ import type { PasswordForm } from './password-encodings.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
 
 /** A file of an attacker must not keep the process busy: half a second for the old derivation, as much for PBKDF2. */
-export const OLD_ITERATIONS_MAX = 1_000_000;
+const OLD_ITERATIONS_MAX = 1_000_000;
 const PBKDF2_ITERATIONS_MAX = 10_000_000;
 
 interface OldCipher {
@@ -91,11 +91,7 @@ function decryptPbes2(fields: BerCursor, password: PasswordForm, ciphertext: Uin
 }
 
 /** RFC 8018 §5.2, appendix A.2. */
-export function derivePbkdf2(
-  derivation: AlgorithmIdentifier,
-  password: PasswordForm,
-  keyBytes: number,
-): Buffer {
+function derivePbkdf2(derivation: AlgorithmIdentifier, password: PasswordForm, keyBytes: number): Buffer {
   if (derivation.oid !== OID.pbkdf2) throw new Pkcs12Error('unsupported', `derivation ${derivation.oid}`);
   const fields = readBer(derivation.parameters ?? new Uint8Array(), TAG.sequence).children();
   const salt = fields.octets();
@@ -106,7 +102,7 @@ export function derivePbkdf2(
   return pbkdf2Sync(password.octets, salt, iterations, keyBytes, prf);
 }
 
-export function limited(iterations: number, max: number): number {
+function limited(iterations: number, max: number): number {
   if (iterations < 1 || iterations > max) throw new Pkcs12Error('malformed', `${iterations} iterations`);
   return iterations;
 }
@@ -147,7 +143,7 @@ export function bmpPassword(password: string): Buffer {
 }
 
 /** §B.2 */
-export function pkcs12Kdf(request: Pkcs12KdfRequest): Buffer {
+function pkcs12Kdf(request: Pkcs12KdfRequest): Buffer {
   const { hash: name, purpose, password, salt, iterations, length } = request;
   const blockBytes = name === 'sha384' || name === 'sha512' ? 128 : 64;
   const diversifier = Buffer.alloc(blockBytes, purpose);

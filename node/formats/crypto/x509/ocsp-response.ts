@@ -156,7 +156,7 @@ function readStatus(from: BerElement): OcspCertStatus {
 const CLOCK_SKEW_MS = 5 * 60_000;
 const WITHOUT_END_MS = 3_600_000; // An answer that names no end is one of the moment (§2.4); clocks and caches take some time.
 
-interface Said {
+interface StatusFields {
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number | null;
   /** Who signed, when that was not the CA itself and may be revoked; else null. */
@@ -164,8 +164,8 @@ interface Said {
 }
 
 export type OcspVerdict =
-  | ({ readonly kind: 'good' } & Said)
-  | (Revocation & Said)
+  | ({ readonly kind: 'good' } & StatusFields)
+  | (Revocation & StatusFields)
   /** `why`: of the response, as the end of a sentence. */
   | { readonly kind: 'none'; readonly why: string };
 

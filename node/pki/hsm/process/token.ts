@@ -22,7 +22,7 @@ const LOGIN_MS_MAX = 300_000;
 const RESPONSE_STEP_MS = 50;
 
 /** What these find is there for everybody: that they work does not say that somebody has logged in. */
-const WITHOUT_PIN: readonly OperationName[] = ['look', 'wrappingKey', 'isTrusted', 'trustedKeys'];
+const WITHOUT_PIN: readonly OperationName[] = ['tokenInfo', 'wrappingKey', 'isTrusted', 'trustedKeys'];
 
 /** The state alone does not say what to mend. */
 const AMBIGUOUS_STATES: readonly HsmState[] = ['absent', 'no-pin', 'failing'];
@@ -171,7 +171,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
 
   async function status(): Promise<HsmStatus> {
     try {
-      known = (await perform('look', {})) as TokenInfo;
+      known = (await perform('tokenInfo', {})) as TokenInfo;
       await perform('sealingKeys', {}); // Needs the PIN.
     } catch (error) {
       if (!(error instanceof HsmError)) throw error;

@@ -25,13 +25,13 @@ import { isLoggedIn, rvOf } from './token-session.ts';
 export type TokenInfo = Pick<HsmStatus, 'token' | 'lacks'>;
 
 /** Needs no PIN. */
-function look(session: TokenSession): TokenInfo {
+function tokenInfo(session: TokenSession): TokenInfo {
   const { flags: _, ...token } = session.token;
   return { token, lacks: missingMechanisms(session) };
 }
 
 export const OPERATIONS = {
-  look,
+  tokenInfo,
   wrappingKey,
   isTrusted,
   trustedKeys,

@@ -180,7 +180,7 @@ function runJob(job: ThreadJob): ThreadResult {
           message: `the key does not permit this operation: ${message}`,
         };
       // NSS says CKR_HOST_MEMORY of a key whose login has ended.
-      const lacksLogin = job.operation !== 'logIn' && job.operation !== 'look' && isSurelyPublic();
+      const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isSurelyPublic();
       forget();
       if (attempt === 1 && SESSION_LOST_ERRORS.includes(rv)) continue;
       if (lacksLogin && !TOKEN_ABSENT_ERRORS.includes(rv)) return { kind: 'log-in', threadId };

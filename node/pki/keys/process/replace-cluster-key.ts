@@ -48,7 +48,7 @@ export interface ReplacementPorts {
  * `holders`: every gateway that may know the new key. `moveTo`: where it shall lie; null: where it does. The number of values
  * wrapped anew by this call.
  */
-export async function replaceClusterKey(
+async function replaceClusterKey(
   ports: ReplacementPorts,
   replacement: string,
   holders: readonly ClusterKeyHolder[],

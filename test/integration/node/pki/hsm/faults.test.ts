@@ -82,7 +82,7 @@ describe('a token with faults', () => {
   it('is reinitialised safely when all sessions reopen at once', async () => {
     const pool = sessionPool({ module: soft.module, token: soft.makeToken('busy').label }, SESSIONS);
     pools.push(pool);
-    const look = async () => (await pool.run({ operation: 'look', request: {} }, 20_000)).kind;
+    const look = async () => (await pool.run({ operation: 'tokenInfo', request: {} }, 20_000)).kind;
     for (let round = 0; round < 400; round++) {
       assert.deepEqual(await Promise.all([look(), look(), look()]), ['done', 'done', 'done']);
       assert.equal(await pool.reload(20_000), true);

@@ -54,5 +54,5 @@ it('encrypts to no certificate that is revoked, whoever trusts it', async () => 
 it('says that one is revoked by its CA, not that it is not trusted', async () => {
   const judge = { isRevoked: async () => true, mayEncrypt: async () => false };
   const { why } = await certificateFor(modelsWith([known('one', 'by-path')]), bob, judge, nowMs);
-  assert.equal(why, 'one revoked');
+  assert.deepEqual(why, { code: 'unusable.revoked', params: { id: 'one' } });
 });
