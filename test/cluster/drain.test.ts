@@ -132,7 +132,7 @@ describe('a gateway that is removed while it is there', () => {
     });
     await publish([REVIEW, REST]);
     const command = runningCommand(stays, 'cluster', 'remove', 'gw-2', '--reason', 'old machine');
-    await command.says(/goes on with this by itself, also when you end this command/);
+    await command.says(/continues even if you interrupt this command/);
     await command.kill();
     const { members } = await cluster.alone(stays);
     assert.deepEqual(

@@ -62,7 +62,7 @@ describe('an external etcd', () => {
   it('is said twice: in the settings and on the command line', async () => {
     const { code, error } = await cli(cluster.first.settingsFile, 'cluster', 'init');
     assert.equal(code, 2);
-    assert.match(error, /say --external/);
+    assert.match(error, /pass --external/);
   });
 
   it('is refused where keys of others lie, and these are left as they are', async () => {
@@ -156,7 +156,7 @@ describe('an external etcd', () => {
     const { out } = await succeeds(
       cli(first!.settingsFile, 'cluster', 'remove', 'gw-2', '--reason', 'replaced'),
     );
-    assert.match(out, /take away its user of the external etcd yourself/);
+    assert.match(out, /remove its user from the external etcd yourself/);
     assert.equal((await cluster.status(first!)).members.length, 1);
     await cluster.alone(first!);
     assert.notEqual(trusted('gateway'), ofGateways);

@@ -17,7 +17,7 @@ import { type RunningCommand, runningCommand } from './running-command.ts';
 
 const WITHIN_MS = 180_000;
 const DOMAIN = 'ours.example';
-const RECORDED = /goes on with this by itself, also when you end this command/;
+const RECORDED = /continues even if you interrupt this command/;
 let cluster: ScratchCluster;
 const commands: RunningCommand[] = [];
 
@@ -70,10 +70,7 @@ describe('what was asked of a member', () => {
     await flowsUntil(cluster, emptied, flow);
     assert.equal(await accepts(second), false);
     const { out } = await cli(third.settingsFile, 'cluster');
-    assert.match(
-      out,
-      /gw-2 is kept without mails \(test\); to call it off: sealgate cluster drain gw-2 --cancel/,
-    );
+    assert.match(out, /gw-2 is kept drained \(test\); to cancel: sealgate cluster drain gw-2 --cancel/);
     const back = await succeeds(
       cli(third.settingsFile, 'cluster', 'drain', 'gw-2', '--cancel', '--reason', 'back'),
     );
@@ -93,7 +90,7 @@ describe('what was asked of a member', () => {
     await asked.kill();
     const again = replacing(second, 'gw-3'); // It may be followed from anywhere, and lost there as well.
     commands.push(again);
-    await again.says(/waits for the new gateway/);
+    await again.says(/waiting for the new gateway/);
     const fourth = await cluster.joinWith(token);
     await again.kill();
     await cluster.appears(fourth, DOMAIN);

@@ -195,7 +195,7 @@ describe('two gateways with a token each', () => {
     const { keys, use } = await residents(second);
     assert.deepEqual(keys[0]?.gateways, ['gw-1']);
     assert.ok(use && use.forwarded.operations > use.forwarded.failed);
-    assert.match((await hsm(first, 'keys')).out, /^gw-2 has asked this gateway for \d+ operations/m);
+    assert.match((await hsm(first, 'keys')).out, /^gw-2 has requested \d+ operations from this gateway/m);
     assert.match((await succeeds(hsm(second, 'find-keys'))).out, /0 more keys.*lacks 1 key/s);
   });
 

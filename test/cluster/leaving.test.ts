@@ -90,7 +90,7 @@ describe('a member that is removed', () => {
     const there = cluster.first.admin.change('cluster.remove', { member: 'gw-3', reason: 'test' });
     await assert.rejects(there, /gw-3 is there and has not given away its mails/);
     const unknown = await cli(settingsFile, 'cluster', 'remove', 'gw-9', '--reason', 'test');
-    assert.match(unknown.error, /no such member/);
+    assert.match(unknown.error, /There is no member/);
   });
 
   it('is replaced by a fourth; its vote, its user and the keys that it knew are good for nothing', async () => {

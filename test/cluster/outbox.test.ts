@@ -127,7 +127,7 @@ describe('a gateway without the majority', () => {
     assert.match(out, /1 message is waiting: .*quorum/);
     assert.match(out, /(change is|changes are) waiting to be recorded/);
     const queue = await succeeds(cli(first.settingsFile, 'queue'));
-    assert.match(queue.out, /1 mail waits, and goes on by itself: .*quorum/);
+    assert.match(queue.out, /1 message is waiting and will be retried automatically: .*quorum/);
     const metrics = await (await fetch(`${first.webUrl}/metrics`)).text();
     assert.match(metrics, /^sealgate_outbox_facts [1-9]/m);
     assert.match(metrics, /^sealgate_spool_mails\{state="blocked"\} 1$/m);

@@ -89,7 +89,7 @@ describe('a pair of gateways', () => {
       ['voter', 'standby'],
     );
     const { out } = await succeeds(cli(first.settingsFile, 'cluster', 'token', '--role', 'witness'));
-    assert.match(out, /sealgate witness join .*\n.*\nwith the witness gw-2 votes, too/);
+    assert.match(out, /sealgate witness join .*\n.*\nwith the witness, gw-2 also votes/);
   });
 
   it('takes a witness, which has no log, no mail and no key of the cluster; then three vote', async () => {
@@ -101,7 +101,7 @@ describe('a pair of gateways', () => {
       assert.ok(!existsSync(join(data, 'cluster', key)), key);
     await cluster.settled(second, ({ mode, writable }) => mode === 'voter' && writable);
     const { out } = await cli(first.settingsFile, 'cluster');
-    assert.match(out, /witness +witness-[0-9a-f]{8} +witness .* there/);
+    assert.match(out, /witness +witness-[0-9a-f]{8} +witness .* up /);
   });
 
   it('goes on when one gateway dies: changes, and the mail that it had accepted', async () => {

@@ -207,7 +207,7 @@ describe('a pair without a third box', () => {
     assert.equal(members.find(({ name }) => name === 'gw-1')?.role, 'standby');
     assert.ok(!(await domainsOf(first)).includes('first-alone.example'));
     const { out } = await cli(second.settingsFile, 'cluster');
-    assert.match(out, /kept \d+ events of generation 1 from position \d+ on, apart from the log/);
+    assert.match(out, /kept \d+ events of generation 1 from position \d+ on, outside the log/);
   });
 
   it('gets back what only the old voter had, and delivers each message once', async () => {

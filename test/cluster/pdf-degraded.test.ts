@@ -125,7 +125,10 @@ describe('a gateway that cannot reach the log', () => {
     assert.deepEqual(row?.recipients, [FRESH]);
     assert.match(row?.reason ?? '', /waits: the log takes no new password now/);
     const { out } = await succeeds(cli(standby.settingsFile, 'queue'));
-    assert.match(out, /1 mail waits, and goes on by itself: the password of a PDF has to be made first/);
+    assert.match(
+      out,
+      /1 message is waiting and will be retried automatically: the password of a PDF has to be made first/,
+    );
     const held = await succeeds(cli(standby.settingsFile, 'queue', 'held'));
     assert.match(held.out, /fresh@partner\.example.*waits: no new password can be made/);
     const notice = await stage.noticeAbout(waiting);

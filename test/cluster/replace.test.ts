@@ -32,7 +32,7 @@ describe('a lost voter', () => {
     await dies(third);
     await cluster.settled(first, ({ members }) => members.some(({ alive }) => !alive));
     const plan = await cli(first.settingsFile, 'cluster', 'replace', 'gw-3', '--dry-run');
-    assert.match(plan.out, /a token for the new gateway is made[\s\S]*gw-3 .* is taken out/);
+    assert.match(plan.out, /a join token is created.* new gateway[\s\S]*gw-3 .* is removed/);
     assert.match(plan.out, /gw-3 cannot be asked for messages without a second copy/);
     started = replacing(first, 'gw-3');
     await started.offer();

@@ -152,6 +152,6 @@ describe('the traces of a cluster', () => {
     }
     const { out } = await succeeds(cli(first.settingsFile, 'trace', '--search', '@partner.example'));
     assert.match(out, /gw-3 \(copy\)/);
-    assert.match(out, /gw-3 does not answer: its mails are shown from the copy/);
+    assert.match(out, /gw-3 is not responding: its messages are shown from the copy/);
   });
 });

@@ -34,7 +34,7 @@ describe('the engine of a cluster', () => {
     );
     assert.ok(Number(room?.head) - Number(room?.floor) >= KEPT);
     const { out } = await cli(cluster.first.settingsFile, 'cluster');
-    assert.match(out, /etcd holds the events behind \d+ up to \d+: /);
+    assert.match(out, /etcd holds the events after \d+ up to \d+: /);
   });
 
   it('waits for a gateway that is away, not for ever; that one catches up from another', async () => {

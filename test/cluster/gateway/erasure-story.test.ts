@@ -235,7 +235,10 @@ describe('the log afterwards', () => {
       '--stamps-to',
       clock.folder,
     );
-    assert.match(verified.out, /complete and unchanged[\s\S]*1 time stamp[\s\S]*stand for all stamps/);
+    assert.match(
+      verified.out,
+      /complete and unchanged[\s\S]*1 time stamp[\s\S]*all time stamps chain to the given roots/,
+    );
     const { position } = (await state()).last!;
     const check = [
       'ts',

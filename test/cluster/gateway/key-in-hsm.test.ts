@@ -76,7 +76,7 @@ async function loseAndRestore(): Promise<void> {
   assert.equal(end?.outcome === 'tested' && end.key, 'in-hsm');
   await gateway.stop();
   rmSync(gateway.layout.root, { recursive: true });
-  assert.match(await sealgate('restore', place, '--key', key), /bring it yourself: .*\(hsm\.pin\.file\)/);
+  assert.match(await sealgate('restore', place, '--key', key), /restore it separately: .*\(hsm\.pin\.file\)/);
 }
 
 describe('a gateway with a security module', () => {
@@ -109,7 +109,7 @@ describe('a gateway with a security module', () => {
     giveBack();
     assert.match((await gateway.arrival(alice)).text, /Subject: waits/);
     const again = await cli(gateway.settingsFile, 'hsm', 'move-in', '--dry-run');
-    assert.match(again.out, /lives in the security modules/);
+    assert.match(again.out, /stored in the HSMs/);
     const back = await cli(gateway.settingsFile, 'hsm', 'move-out', '--reason', 'the device goes back');
     assert.equal(back.code, 0, back.error);
     await until(async () => (await home()).home === 'software', MOVED_MS, gateway.output);

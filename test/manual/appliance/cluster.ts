@@ -93,7 +93,7 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
     await one.says('sealgate queue', /alice@firm\.example/);
     const { accepted, arrived } = await (await one.mailFlows(25)).end();
     assert.equal(arrived, accepted);
-    await one.says('sealgate status', /queue +0 waiting, 0 delayed/);
+    await one.says('sealgate status', /queue +0 waiting, 0 deferred/);
     one.run('sealgate domains add other.example');
   });
 

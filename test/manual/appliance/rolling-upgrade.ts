@@ -137,9 +137,9 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
 
   it('installs nothing until the owner of the machine allows it, and then for `web` alone', async () => {
     offer(packageOf('0.1.2'));
-    await says(0, 'sealgate cluster upgrade --dry-run', /on offer: no newer version/);
+    await says(0, 'sealgate cluster upgrade --dry-run', /available: no newer version/);
     on(0, 'systemctl enable --now sealgate-upgrade.socket');
-    await says(0, 'sealgate cluster upgrade --dry-run', /on offer: 0\.1\.2/);
+    await says(0, 'sealgate cluster upgrade --dry-run', /available: 0\.1\.2/);
     assert.equal(on(0, 'stat -c "%U %a" /run/sealgate-upgrade.sock').trim(), 'sealgate-web 600');
   });
 
@@ -182,7 +182,7 @@ describe('the upgrade by command', { timeout: 3_600_000 }, () => {
     await withMail(t, async () => {
       const said = await upgrade(0, '0.1.3 --minutes 10 --reason "the new release"');
       t.diagnostic(said);
-      assert.match(said, /this gateway does not answer now.*is complete\nexit 0/s);
+      assert.match(said, /this gateway is not responding.*is complete\nexit 0/s);
     });
     assert.deepEqual([...installed(), ...running()], Array(6).fill('0.1.3'));
     await headsAreEqual();

@@ -87,7 +87,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.deepEqual(readers('/var/lib/sealgate/run/keys-pdf.sock.token'), ['keys', 'protect']);
     assert.deepEqual(readers('/var/lib/sealgate/receive/tls/key.pem'), ['receive']);
     for (const name of names)
-      assert.match(as(name, 'sealgate operators'), name === 'web' ? /admin/ : /may not open/);
+      assert.match(as(name, 'sealgate operators'), name === 'web' ? /admin/ : /Permission denied/);
     for (const name of ['keys', 'protect'])
       assert.doesNotMatch(
         run(`readlink /proc/1/ns/net /proc/${gateway.pidOf(`sealgate-${name}`)}/ns/net`),

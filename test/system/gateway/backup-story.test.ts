@@ -246,7 +246,7 @@ describe('a restore', () => {
       gateway.layout.root,
     );
     assert.equal(code, 0, text);
-    assert.match(text, /as expected[\s\S]*2 waiting mails[\s\S]*statusKeyFile is now restored-files-/);
+    assert.match(text, /as expected[\s\S]*2 undelivered messages[\s\S]*statusKeyFile is now restored-files-/);
     const restoredKey = /statusKeyFile: (.*)/.exec(readFileSync(gateway.settingsFile, 'utf8'))?.[1] ?? '';
     assert.equal(readFileSync(join(gateway.folder, restoredKey), 'utf8'), statusKey);
 

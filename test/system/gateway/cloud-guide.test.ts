@@ -58,21 +58,21 @@ describe('a mail from the cloud', () => {
     await assert.rejects(sendFrom(STRANGER, mailOf(ALICE, BOB, 'stranger')), /5\.7\.1/);
     const none = await sealgate('cloud', 'test', 'contoso', 'out', ALICE);
     assert.equal(none.code, 1);
-    assert.match(none.out, /No such mail has come/);
+    assert.match(none.out, /No such message has arrived/);
   });
 
   it('was returned by a rule: the way works all the same', async () => {
     await everyMail('backToSender');
     await sendFrom(CONTOSO, mailOf(ALICE, BOB, 'returned'));
-    await says(/The way works, but a rule/, 'cloud', 'test', 'contoso', 'out', ALICE);
+    await says(/The route works, but a gateway rule/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 
   it('went through, which is a step done', async () => {
     await everyMail('nothing');
     await sendFrom(CONTOSO, mailOf(ALICE, BOB, 'first'));
-    const found = await says(/It went through/, 'cloud', 'test', 'contoso', 'out', ALICE);
+    const found = await says(/The message was delivered/, 'cloud', 'test', 'contoso', 'out', ALICE);
     assert.equal(found.code, 0);
-    await says(/x \d\. Write from a mailbox there/, 'cloud', 'steps', 'contoso');
+    await says(/x \d\. Send a message from a cloud mailbox/, 'cloud', 'steps', 'contoso');
   });
 });
 
@@ -80,7 +80,7 @@ describe('a report without a sender', () => {
   it('is refused without the certificate, with what that means', async () => {
     const refused = await sealgate('cloud', 'bounce', 'contoso', 'out', BOB);
     assert.equal(refused.code, 1);
-    assert.match(refused.out, /5\.7\.64[\s\S]*does not know the gateway/);
+    assert.match(refused.out, /5\.7\.64[\s\S]*does not recognise the gateway/);
   });
 
   it('goes through with it, and then mail may be given back', async () => {
@@ -89,8 +89,11 @@ describe('a report without a sender', () => {
     writeFileSync(file, key + cert);
     await good(sealgate('cloud', 'certificate', 'contoso', file));
     // The process that sends learns of the certificate in a moment.
-    await says(/The cloud took it/, 'cloud', 'bounce', 'contoso', 'out', BOB);
-    assert.match(await good(sealgate('cloud', 'bounce', 'contoso', 'in', ALICE)), /The cloud took it/);
+    await says(/The cloud service accepted it/, 'cloud', 'bounce', 'contoso', 'out', BOB);
+    assert.match(
+      await good(sealgate('cloud', 'bounce', 'contoso', 'in', ALICE)),
+      /The cloud service accepted it/,
+    );
     await good(sealgate('cloud', 'return', 'contoso', 'on', ...WHY));
     let count = 0;
     const isOn = async (): Promise<boolean> => {
@@ -106,7 +109,7 @@ describe('the whole way', () => {
   it('leads a mail from outside into the mailbox', async () => {
     const mail = mailOf(BOB, ALICE, 'inward');
     await submit(stage.gateway.outsidePort, { from: BOB, to: [ALICE], mail });
-    await says(/It went through/, 'cloud', 'test', 'contoso', 'in', ALICE);
+    await says(/The message was delivered/, 'cloud', 'test', 'contoso', 'in', ALICE);
     assert.deepEqual(givenBack('inward')?.recipients, [ALICE]);
   });
 
@@ -118,6 +121,6 @@ describe('the whole way', () => {
       () => 'not given back',
     );
     await sendFrom(CONTOSO, givenBack('circle')!.text);
-    await says(/It came back to the gateway/, 'cloud', 'test', 'contoso', 'out', ALICE);
+    await says(/The message looped back to the gateway/, 'cloud', 'test', 'contoso', 'out', ALICE);
   });
 });

@@ -86,7 +86,10 @@ describe('Exchange Online', () => {
 
   it('gets a certificate, and a script that connects the tenant', async () => {
     assert.match(await good(sealgate('cloud', 'certificate', 'office', identityFile())), new RegExp(NAME));
-    assert.match(await good(sealgate('cloud', 'steps', 'office')), /x 2\. sealgate cloud certificate office/);
+    assert.match(
+      await good(sealgate('cloud', 'steps', 'office')),
+      /x 2\. sealgate cloud set-certificate office/,
+    );
     tenant = exchangeTenant(TENANT);
     tenant.acceptedDomains.push(NAME);
     const ran = runPowerShell(await script('connect'), { switches: [], call: tenant.call });
@@ -118,7 +121,7 @@ describe('Exchange Online', () => {
     assert.equal(ran.error, null);
     assert.deepEqual([tenant.outbound, tenant.inbound, tenant.rules, tenant.sealers], [[], [], [], []]);
     await good(sealgate('cloud', 'remove', 'office', ...WHY));
-    assert.match(await good(sealgate('cloud')), /There is none yet/);
+    assert.match(await good(sealgate('cloud')), /No cloud mail servers are configured/);
   });
 });
 

@@ -156,14 +156,14 @@ describe('a mail domain with DKIM keys', () => {
       return stdout + stderr;
     };
     const made = run('dkim', 'make', domain, '--reason', 'next');
-    const name = /sealgate dkim use example\.org (\S+)/.exec(made)?.[1] ?? made;
+    const name = /sealgate dkim activate example\.org (\S+)/.exec(made)?.[1] ?? made;
     assert.match(run('dkim', 'check', domain, name), /not published/);
     assert.match(run('dkim', 'use', domain, name, '--reason', 'next'), /does not have the records/);
     assert.match(run('dkim', 'use', domain, name, '--unchecked', '--reason', 'next'), /signs with/);
     assert.match(run('dkim', 'checks', '--listeners', 'outside', '--reason', 'test'), /done/);
     assert.match(
       run('dkim', domain),
-      new RegExp(`${name} .*sign .*\\n[^]*mail from outside: (?:all|outside)[^]* IN TXT "v=DKIM1`),
+      new RegExp(`${name} .* signing .*\\n[^]*checks on incoming mail: (?:all|outside)[^]* IN TXT "v=DKIM1`),
     );
     assert.match(run('dkim', 'revoke', domain, name, '--reason', 'stolen'), /p="/);
     assert.match(run('dkim', 'stop', domain, '--reason', 'test'), /stopped/);

@@ -85,7 +85,7 @@ describe('the door of a gateway', () => {
     assert.equal(stopped.code, 1);
     assert.match(
       stopped.text,
-      /would have been refused:\n +127\.0\.0\.1 on outside: 1 mail, .*"No strangers".*550 5\.7\.1/,
+      /would have been rejected:\n +127\.0\.0\.1 on outside: 1 message, .*"No strangers".*550 5\.7\.1/,
     );
     assert.match(stopped.text, /Nothing was changed/);
     assert.equal((await setRules(rules, '--anyway')).code, 0);
@@ -99,10 +99,10 @@ describe('the door of a gateway', () => {
 
   it('explains what it would say, also by rules that are not set', async () => {
     const { text } = await cli('door', 'explain', '--peer', '192.0.2.1', '--from', 'x@sender.example');
-    assert.match(text, /inside \(inside\): no rule fits/);
+    assert.match(text, /inside \(inside\): no rule matches/);
     assert.match(
       text,
-      /outside \(outside\): the rule "No strangers" decides\n +connection: taken\n +sender: refused, 550/,
+      /outside \(outside\): the rule "No strangers" applies\n +connection: accepted\n +sender: rejected, 550/,
     );
     const file = join(gateway.folder, 'other.yaml');
     writeFileSync(file, '- { name: Away, peers: 192.0.2.0/24, connect: refuse }\n');
@@ -211,11 +211,14 @@ describe('the door of a gateway', () => {
       WAIT_MS,
       () => gateway.output(),
     );
-    assert.match((await cli('status')).text, /recipientsMax: 7, as the log says \(sealgate\.yaml: 1000\)/);
-    assert.match((await cli('door', 'limits')).text, /recipientsMax +7 +the log +1000/);
+    assert.match(
+      (await cli('status')).text,
+      /recipientsMax: 7, set in the event log \(sealgate\.yaml: 1000\)/,
+    );
+    assert.match((await cli('door', 'limits')).text, /recipientsMax +7 +event log +1000/);
     // A slip is no "default".
     assert.equal((await cli('door', 'set-limits', '--recipients', 'seven', '--reason', 'test')).code, 2);
-    assert.match((await cli('door', 'limits')).text, /recipientsMax +7 +the log +1000/);
+    assert.match((await cli('door', 'limits')).text, /recipientsMax +7 +event log +1000/);
     await cli('door', 'set-limits', '--recipients', 'default', '--reason', 'test');
     assert.match((await cli('door', 'limits')).text, /recipientsMax +1000 +sealgate\.yaml/);
   });

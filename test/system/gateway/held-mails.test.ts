@@ -318,7 +318,7 @@ describe('a held mail in the hands of an operator', () => {
     const gone = ids[0]?.replace(/.$/, (last) => (last === '0' ? '1' : '0')) ?? '';
     const end = await sealgate('queue', 'return', ...ids, gone, '--reason', 'all of them');
     assert.equal(end.code, 1);
-    assert.match(end.out, /3 mails/);
+    assert.match(end.out, /3 messages/);
     assert.match(end.err, /not held/);
     await until(
       () => reports().length === 4,

@@ -291,7 +291,7 @@ describe('the commands', () => {
       await good(run('key-servers', 'add', 'hkp', server, '--name', 'Second', ...why)),
       /added: Second/,
     );
-    assert.match(await good(run('key-servers')), /Second +hkp +hkp:.* everybody +checked first/);
+    assert.match(await good(run('key-servers')), /Second +hkp +hkp:.* everyone +checked first/);
     assert.match(
       await good(run('certs', 'find', gina)),
       /Second +openpgp\/[0-9a-f]+ +Bob <gina@hkp\.example>/,
@@ -309,7 +309,7 @@ describe('the commands', () => {
   it('read the people of the same directory for rules, after a look at what would change', async () => {
     const run = cli('--config', gateway.settingsFile);
     const read = ['people', 'import-from', slapd.url, '--list', 'Partners'];
-    assert.match(await good(run(...read)), /List Partners: 1 person .*1 new[\s\S]*Nothing is changed yet/);
+    assert.match(await good(run(...read)), /List Partners: 1 user .*1 new[\s\S]*Nothing has been changed/);
     assert.match(await good(run(...read, '--yes', '--reason', 'test')), /imported/);
     assert.match(await good(run('people', 'lists')), /Partners +people +1 /);
     const wrong = await run(...read, '--base', 'dc=nowhere');

@@ -107,7 +107,10 @@ describe('rules about people', () => {
       ),
     );
     const preview = await done('people', 'import', list);
-    assert.match(preview, /22 new, 0 changed, 0 gone[\s\S]*Geschäftsführung[\s\S]*Nothing is changed yet/);
+    assert.match(
+      preview,
+      /22 new, 0 changed, 0 removed[\s\S]*Geschäftsführung[\s\S]*Nothing has been changed/,
+    );
     assert.match(await done('people', 'show', 'eva@example.org'), /in no imported list/);
     await done('people', 'import', list, '--yes', '--reason', 'staff of March');
     assert.match(await done('people', 'show', 'eva@example.org'), /department: Personal\ngroups: HR/);
@@ -287,7 +290,10 @@ describe('a directory that is asked when a mail needs it', () => {
       ],
       ...['--certificates', 'yes', '--publish', 'outlook', '--reason', 'Outlook'],
     );
-    assert.match(await done('directories', 'preview', 'office'), /mail programs: 1 person; 1 new.*\n.*yara@/);
+    assert.match(
+      await done('directories', 'preview', 'office'),
+      /Mail client certificates: 1 user; 1 new.*\n.*yara@/,
+    );
     const sync = () => done('directories', 'sync', 'office', '--yes', '--reason', 'looked at it');
     assert.match(await sync(), /1 get a certificate/);
     assert.match(await sync(), /1 person; 0 new or changed, 0 gone\n.*\n0 get a certificate/);

@@ -86,9 +86,9 @@ describe('the tools of the queue', () => {
   it('say which way a mail takes, and by which row', async () => {
     const config = ['--config', gateway.settingsFile];
     const out = await done('routes', 'explain', 'x@one.down.example', ...config);
-    assert.match(out, /row 1 of send\.routes fits: \.down\.example \(row 3 fits, too/);
+    assert.match(out, /row 1 of send\.routes matches: \.down\.example \(row 3 also matches/);
     assert.match(out, /to 127\.0\.0\.1:\d+\n[\s\S]*after 1 h;/);
-    assert.match(await done('routes', 'explain', 'x@down.example', ...config), /600 mails a minute/);
+    assert.match(await done('routes', 'explain', 'x@down.example', ...config), /600 messages per minute/);
   });
 
   it('stop, resume, return and delete all mail for a domain; others on the same mail are not concerned', async () => {

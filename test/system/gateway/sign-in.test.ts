@@ -85,7 +85,7 @@ describe('the sign-in of a gateway', () => {
   });
 
   it('asks before the dangerous when it is new, and wants the code of an operator at the command line, too', async () => {
-    assert.match(await done('sign-in'), /dangerous: on/);
+    assert.match(await done('sign-in'), /dangerous actions: on/);
     const otto = { id: 'otto', name: '', roles: ['administrator'] };
     const { password } = await gateway.admin.change<{ password: string }>('operators.create', otto);
     const client = webClient(page);
@@ -113,7 +113,10 @@ describe('the sign-in of a gateway', () => {
       ...WHY,
     );
     assert.match(twice.out, /no such operator/);
-    assert.match((await sealgate('operators', ...asOtto, '--operator-code', once)).out, /is wrong/);
+    assert.match(
+      (await sealgate('operators', ...asOtto, '--operator-code', once)).out,
+      /Incorrect operator name or password/,
+    );
     await done('operators', 'remove-factor', 'otto', '--factor', 'app', ...WHY);
     assert.equal(await nameOf(client), undefined);
   });

@@ -69,15 +69,18 @@ after(async () => {
 });
 
 describe('sealgate tls check', () => {
-  it('says that only the right server gets the mail, and by what', async () => {
+  it('says that only the verified server gets the mail, and by what', async () => {
     const out = await good(run('tls', 'check', 'bob@partner.signed.example'));
-    assert.match(out, /^Mail to partner\.signed\.example leaves encrypted, and only to the right server\.$/m);
-    assert.match(out, /^mx\.signed\.example +encrypted, and only to the right server +DANE$/m);
+    assert.match(
+      out,
+      /^Mail to partner\.signed\.example is sent encrypted, and only to the verified server\.$/m,
+    );
+    assert.match(out, /^mx\.signed\.example +encrypted, and only to the verified server +DANE$/m);
   });
 
   it('says that a domain without signatures is not protected, whatever TLSA records it has', async () => {
     const out = await good(run('tls', 'check', 'partner.plain.example'));
-    assert.match(out, /leaves encrypted if the server offers it, else in clear text\./);
+    assert.match(out, /is sent encrypted if the server offers it, otherwise in clear text\./);
     assert.match(out, /^DANE +not possible: the resolver finds no DNSSEC signatures$/m);
   });
 
@@ -85,7 +88,7 @@ describe('sealgate tls check', () => {
     const out = await good(run('tls', 'check', 'sure.plain.example'));
     assert.match(
       out,
-      /leaves encrypted, with a valid certificate; DNS names the server without a signature\./,
+      /is sent encrypted, with a valid certificate; the DNS records that name the server are not signed\./,
     );
   });
 
@@ -97,7 +100,7 @@ describe('sealgate tls check', () => {
 
   it('tells what the mailer table decides', async () => {
     const out = await good(run('tls', 'check', 'table.example'));
-    assert.match(out, /leaves in clear text\.\nThe mailer table sends it to 127\.0\.0\.1:\d+, tls: none\./);
+    assert.match(out, /is sent in clear text\.\nThe mailer table sends it to 127\.0\.0\.1:\d+, tls: none\./);
   });
 
   it('refuses what is no domain', async () => {
@@ -115,7 +118,7 @@ describe('a mail to a domain with TLSA records', () => {
       mail: `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\nMessage-ID: <${Math.random()}@example.org>\r\n\r\nhello\r\n`,
     });
 
-  it('leaves to the right server; the mail and the results say so', async () => {
+  it('leaves to the verified server; the mail and the results say so', async () => {
     await write();
     await until(
       () => hop.mails.length === 1,

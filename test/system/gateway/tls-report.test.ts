@@ -83,6 +83,6 @@ async function comesBack(mail: string): Promise<void> {
   const { out } = await run('tls', 'reports');
   assert.match(
     out,
-    /^partner\.example +5 +2 +certificate-expired \(mx\.partner\.example\) +Example \(not checked\)$/m,
+    /^partner\.example +5 +2 +certificate-expired \(mx\.partner\.example\) +Example \(not verified\)$/m,
   );
 }

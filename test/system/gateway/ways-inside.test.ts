@@ -160,7 +160,7 @@ describe('from outside', () => {
       return state.devices.some(({ last }) => last?.by === 'certificate');
     };
     await until(isTold, WITHIN_MS, () => JSON.stringify(state));
-    assert.match(await sealgate('devices'), /turned away:[\s\S]* password /);
+    assert.match(await sealgate('devices'), /rejected:[\s\S]* password /);
   });
 
   it('a stolen key, an old password and a revoked certificate prove nothing any more', async () => {

@@ -83,7 +83,7 @@ describe('accounts of webmail', () => {
       () => JSON.stringify(servers),
     );
     const shown = await good(run('webmail', 'status'));
-    assert.match(shown, /^dmz +127\.0\.0\.1:\d+ +well/m);
+    assert.match(shown, /^dmz +127\.0\.0\.1:\d+ +ok/m);
     assert.match(shown, /There is only one/);
   });
 

@@ -175,7 +175,7 @@ describe('the data folder of a version with one user', {
     const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
     assert.ok(makes('webmail', planted) && may('webmail', 'ln -s "$0" "$1"', outside, link));
     const settings = { file: PACKAGE_SETTINGS };
-    assert.throws(() => refuseForeignProgram(settings, planted), /another user can change/);
+    assert.throws(() => refuseForeignProgram(settings, planted), /another user can modify/);
     refuseForeignProgram(settings, '/usr/bin/env');
     assert.throws(() => asOwnerOf(layout.webmail, () => writeFileSync(link, 'y')), { code: 'EACCES' });
     assert.equal(process.geteuid?.(), 0);

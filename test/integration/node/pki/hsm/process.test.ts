@@ -127,7 +127,7 @@ describe('the hsm process', () => {
       });
       const lacking = await cli('--config', two.config)('hsm', 'status');
       assert.equal(lacking.code, 1);
-      assert.match(lacking.out, /there is no .*installed-later\.so/);
+      assert.match(lacking.out, /installed-later\.so does not exist/);
       symlinkSync(soft.module, library);
       const state = () => admin.status({}).then((status) => status.state, String);
       await until(

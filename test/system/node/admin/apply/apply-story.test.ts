@@ -248,13 +248,13 @@ describe('commands about what the file has set', () => {
   it('tell what rules can ask for, and what waits', async () => {
     assert.match(await good(run('policy', 'conditions')), /subjectContains +Subject contains/);
     assert.match(await good(run('policy', 'names')), /^groups: -/);
-    assert.match(await good(run('reissue', 'count', '--domain', 'town.example')), /^0 people/);
+    assert.match(await good(run('reissue', 'count', '--domain', 'town.example')), /^0 users/);
     assert.match(await good(run('certs', 'conflicts')), /0 of 0/);
     assert.deepEqual(await json(run('certs', 'unfinished', '--json')), []);
     await gateway.admin.change('authorities.requestAuthority', { reason: 'below the root of the group' });
     const [id = ''] = (await good(run('authorities', 'requests'))).split('\n');
     await good(run('authorities', 'drop-request', id, '--reason', 'not needed'));
-    assert.match(await good(run('authorities', 'requests')), /no request waits/);
+    assert.match(await good(run('authorities', 'requests')), /no pending requests/);
   });
 });
 

@@ -251,7 +251,7 @@ describe('keys and certificates', () => {
 
   it('own authorities are listed, and a new one issues from now on', async () => {
     assert.match(await good(run('authorities')), /people-1 .* issues for people /);
-    assert.match(await good(run('authorities', 'create', '--reason', 'a trial')), /made: people-2\n/);
+    assert.match(await good(run('authorities', 'create', '--reason', 'a trial')), /created: people-2\n/);
     const rows = await json<{ authorityId: string; issues: string[] }[]>(run('authorities', '--json'));
     assert.deepEqual(
       rows.map(({ authorityId, issues }) => [authorityId, issues.join()]),
@@ -275,7 +275,7 @@ describe('keys and certificates', () => {
     assert.match(await good(run('certs', '--search', 'old@example.org')), /revoked/);
     await refused(['certs', 'trust', id, '--reason', 'by mistake'], /revoked/);
     await refused(['certs', 'revoke', id, '--reason', 'by mistake', '--why', 'boredom'], /./);
-    assert.match(await good(run('certs', 'crl', '--out', path('ca.crl'))), /good until/);
+    assert.match(await good(run('certs', 'crl', '--out', path('ca.crl'))), /valid until/);
     mkdirSync(path('lists'));
     assert.match(await good(run('certs', 'crl', '--out', path('lists'))), /internal\.cer .*people-1\.crl /s);
     const text = execFileSync('openssl', [
@@ -343,7 +343,7 @@ describe('policy', () => {
     writeFileSync(path('broken.yaml'), 'rules: [');
     assert.equal((await run('policy', 'draft', path('broken.yaml'))).code, 1);
     writeFileSync(path('good.yaml'), book.replace('name: Outgoing', 'name: Everything outgoing'));
-    assert.match(await good(run('policy', 'draft', path('good.yaml'), '--dry-run')), /correct/);
+    assert.match(await good(run('policy', 'draft', path('good.yaml'), '--dry-run')), /valid/);
     await refused(['policy', 'publish', '--reason', 'by mistake'], /no draft/);
     await good(run('policy', 'draft', path('good.yaml')));
     assert.match(await good(run('policy', '--draft')), /Everything outgoing/);
@@ -377,7 +377,7 @@ describe('mails', () => {
     assert.match(out, /Everything outgoing/);
     assert.match(out, /→ bob@partner\.example: smime signed and encrypted/);
     assert.match(await good(run('trace')), /alice@example\.org/);
-    await refused(['trace', 'nothing'], /No mail with the id/);
+    await refused(['trace', 'nothing'], /No message has the ID/);
   });
 
   it('one that waits for its next server is listed, tried again and deleted', async () => {
@@ -407,7 +407,7 @@ describe('mails', () => {
       WAIT_MS,
       () => JSON.stringify(rows),
     );
-    assert.match(await good(run('queue')), /carol@down\.example +\d+ +stopped/);
+    assert.match(await good(run('queue')), /carol@down\.example +\d+ +on hold/);
     await good(run('queue', 'delete', queueId, '--reason', 'sent by accident'));
     await until(
       async () => (await listed()).length === 0,
@@ -522,7 +522,7 @@ describe('audit', () => {
     assert.match(text, /^certificates: \d+$/m);
     assert.match(text, /Everything outgoing/);
     assert.doesNotMatch(text + JSON.stringify(now), /argon2|ciphertext/);
-    await refused(['audit', 'state', '--at', '999999'], /no such moment/);
+    await refused(['audit', 'state', '--at', '999999'], /No such point in the log/);
   });
 
   it('the state at a past time is what it was then', async () => {
@@ -545,7 +545,7 @@ describe('audit', () => {
     const added = events.filter((e) => e.kind === 'MailDomainAdded').at(-1)!;
     const out = await good(run('audit', 'diff', '--from', String(Number(added.position) - 1)));
     assert.match(out, /^\+ mail domains: example\.org$/m);
-    assert.match(out, /^\+ people: alice@example\.org$/m);
+    assert.match(out, /^\+ users: alice@example\.org$/m);
     assert.match(out, /^~ rules\n(.*\n)*? +- +- name: Outgoing\n +\+ +- name: Everything outgoing$/m);
     assert.match(out, /MailDomainAdded +cli +first day/);
     assert.match(out, /CertificateDistrusted +cli +phone call/);
@@ -557,7 +557,7 @@ describe('audit', () => {
     );
     assert.match(
       await good(run('audit', 'diff', '--from', distrusted, '--to', distrusted)),
-      /nothing differs/,
+      /no differences/,
     );
     await refused(['audit', 'diff', '--from', distrusted, '--to', '1'], /before/);
   });
@@ -603,7 +603,7 @@ describe('a socket on which nobody understands', () => {
     try {
       const end = await run('queue');
       assert.equal(end.code, 1);
-      assert.match(end.err, /is not understood/);
+      assert.match(end.err, /Invalid response/);
     } finally {
       await new Promise((resolve) => deaf.close(resolve));
     }

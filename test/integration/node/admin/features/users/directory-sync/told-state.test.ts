@@ -98,7 +98,7 @@ it('members in doubt of an hourly reading are counted while there are some', asy
   slapd.add(`dn: cn=Night,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n${member}\n\n`);
   stage.advance(3_600_000);
   await look();
-  assert.match(await listed(), /well; 1 member in doubt: sealgate directories preview Office/);
+  assert.match(await listed(), /ok; 1 member in doubt: sealgate directories preview Office/);
   slapd.modify(`dn: cn=Night,${LDAP_BASE}\nchangetype: delete\n`);
   await sync();
   assert.doesNotMatch(await listed(), /doubt/);
