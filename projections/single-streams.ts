@@ -5,7 +5,11 @@ import {
   type AlarmChannels,
   alarmChannelsDecider,
 } from '#domain/admin/operators/alert-channels.ts';
-import { DOOR_STREAM, type Door, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
+import {
+  CONNECTION_POLICY_STREAM,
+  type ConnectionPolicy,
+  connectionPolicyDecider,
+} from '#domain/mail/connection-rules/connection-policy.ts';
 import {
   TIME_STAMP_STREAM,
   type TimeStampServers,
@@ -73,16 +77,16 @@ export class DirectoriesProjection extends StreamProjection<ReadonlyMap<string, 
 }
 
 /** Who may connect and what they may say: connection rules, and limits for all connections. */
-export class ConnectionPolicyProjection extends StreamProjection<Door> {
+export class ConnectionPolicyProjection extends StreamProjection<ConnectionPolicy> {
   constructor() {
-    super(DOOR_STREAM, doorDecider);
+    super(CONNECTION_POLICY_STREAM, connectionPolicyDecider);
   }
 
-  get rules(): Door['rules'] {
+  get rules(): ConnectionPolicy['rules'] {
     return this.state.rules;
   }
 
-  get limits(): Door['limits'] {
+  get limits(): ConnectionPolicy['limits'] {
     return this.state.limits;
   }
 

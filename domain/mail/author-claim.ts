@@ -4,7 +4,7 @@ import { addressListIn, parseFrom } from '#domain/formats/address/address-list.t
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
-import { type AuthorClaim, wasPassedOn } from './author.ts';
+import { type AuthorClaim, wasForwarded } from './author.ts';
 import { hasCalendar } from './meeting-request.ts';
 import { isAutomatic } from './notice.ts';
 
@@ -18,7 +18,7 @@ export function claimOf(entity: MimeEntity, { sender }: Pick<Envelope, 'sender'>
     from: from.ok ? from.address.text : null,
     sentBy: more.length === 0 ? (sentBy ?? null) : null,
     ...(sentBy !== undefined && hasCalendar(entity) && { hasCalendar: true }),
-    passedOn: wasPassedOn(header),
+    passedOn: wasForwarded(header),
     isBounce: sender === null && isBounce(entity),
     addressedTo: addressesIn(header, ['resent-from', 'to', 'cc']).slice(0, ADDRESSED_TO_MAX),
   };

@@ -43,7 +43,7 @@ export const plainClaim = (from: string | null): AuthorClaim => ({
   addressedTo: [],
 });
 
-export interface OurPeople {
+export interface LocalUsers {
   /** The address is in one of our mail domains. */
   isOurs(address: string): boolean;
   /** A person with a seat has it. */
@@ -58,10 +58,10 @@ export interface Author {
 }
 
 const by = (address: string): Author => ({ address, whyNot: '' });
-const byNobody = (whyNot: Reason): Author => ({ address: null, whyNot });
+const noAuthor = (whyNot: Reason): Author => ({ address: null, whyNot });
 
 /** `mailFrom`: null for the null reverse-path. Only for mail from inside. */
-export function authorOf(claim: AuthorClaim, mailFrom: string | null, people: OurPeople): Author {
+export function authorOf(claim: AuthorClaim, mailFrom: string | null, people: LocalUsers): Author {
   const author = claimedAuthor(claim, mailFrom, people);
   const { from, sentBy, hasCalendar } = claim;
   // A Sender outside our domains is a calendar service, such as Google's, that sends for the user in From.
@@ -69,23 +69,24 @@ export function authorOf(claim: AuthorClaim, mailFrom: string | null, people: Ou
     return author;
   if (author.address !== from) return author;
   const isProven = mailFrom !== null && isSame(sentBy, mailFrom);
-  return isProven ? by(mailFrom) : byNobody(reason('cause.forwardedMeeting'));
+  return isProven ? by(mailFrom) : noAuthor(reason('cause.forwardedMeeting'));
 }
 
-function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, people: OurPeople): Author {
+function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, people: LocalUsers): Author {
   const { from, sentBy, passedOn, isBounce } = claim;
-  if (isBounce) return byNobody(reason('cause.deliveryReport'));
-  if (passedOn) return byNobody(reason('cause.redirected'));
-  if (from !== null && !people.isOurs(from)) return byNobody(reason('cause.externalFrom'));
-  if (mailFrom === null) return from === null ? byNobody(reason('cause.noSender')) : by(from);
+  if (isBounce) return noAuthor(reason('cause.deliveryReport'));
+  if (passedOn) return noAuthor(reason('cause.redirected'));
+  if (from !== null && !people.isOurs(from)) return noAuthor(reason('cause.externalFrom'));
+  if (mailFrom === null) return from === null ? noAuthor(reason('cause.noSender')) : by(from);
   const isRewritten = isRewrittenSender(mailFrom);
   if (from === null) {
     return people.isOurs(mailFrom) && !isRewritten
       ? by(mailFrom)
-      : byNobody(reason('cause.senderNotInternal'));
+      : noAuthor(reason('cause.senderNotInternal'));
   }
   if (isSame(from, mailFrom)) return by(from);
-  if (isRewritten || !isUnderOurs(mailFrom, people)) return byNobody(reason('cause.externalEnvelopeSender'));
+  if (isRewritten || !isInLocalDomain(mailFrom, people))
+    return noAuthor(reason('cause.externalEnvelopeSender'));
   if (!people.isPerson(mailFrom)) return by(from);
   return sentBy !== null && isSame(sentBy, mailFrom) ? by(from) : by(mailFrom);
 }
@@ -93,18 +94,18 @@ function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, people: OurP
 /**
  * Somebody outside whose mail one of ours passes on, to an address that he need not know (RFC 3464 §4.2).
  */
-export interface Stranger {
+export interface ExternalSender {
   /** The address of ours that he wrote to, as far as the mail tells. */
   readonly wroteTo: string | null;
 }
 
 /** Null when the reports about a mail from inside go to somebody of ours, or to nobody. */
-export function strangerOf(
+export function externalSenderOf(
   claim: AuthorClaim,
   mailFrom: string | null,
   author: Author,
-  people: OurPeople,
-): Stranger | null {
+  people: LocalUsers,
+): ExternalSender | null {
   if (mailFrom === null || author.address !== null) return null;
   if (people.isOurs(mailFrom) && !isRewrittenSender(mailFrom)) return null;
   return { wroteTo: claim.addressedTo.find((address) => people.isOurs(address)) ?? null };
@@ -119,7 +120,7 @@ export const isRewrittenSender = (address: string): boolean => /^(?:srs[01][=+-]
 const isSame = (a: string, b: string): boolean => addressKey(a) === addressKey(b);
 
 /** Bounce addresses often have a host name of their own: `bounces.example.org`. */
-function isUnderOurs(address: string, people: OurPeople): boolean {
+function isInLocalDomain(address: string, people: LocalUsers): boolean {
   const labels = address.slice(address.lastIndexOf('@') + 1).split('.');
   return labels.some((_, index) => people.isOurs(`x@${labels.slice(index).join('.')}`));
 }
@@ -128,7 +129,7 @@ function isUnderOurs(address: string, people: OurPeople): boolean {
  * The mark by which the gateway knows a mail again that it let in from outside, when a mailbox or a list of ours sends it
  * out: a comment in the gateway's own Received field. Whoever writes it himself only loses our signature.
  */
-export function wasPassedOn(header: Header): boolean {
+export function wasForwarded(header: Header): boolean {
   return fieldsNamed(header, 'received').some(({ value }) => value.includes(FROM_OUTSIDE));
 }
 

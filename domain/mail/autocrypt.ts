@@ -36,8 +36,8 @@ function keyIn({ raw, value }: HeaderField, from: string): Uint8Array | null {
     return [attribute.slice(0, equals).trim(), attribute.slice(equals + 1).replace(/\s+/g, '')];
   });
   const [name, keydata] = attributes.pop() ?? ['', ''];
-  const address = attributes.filter(([one]) => one === 'addr');
-  const isKnown = attributes.every(([one]) => /^(?:addr|prefer-encrypt|_.*)$/.test(one));
+  const address = attributes.filter(([item]) => item === 'addr');
+  const isKnown = attributes.every(([item]) => /^(?:addr|prefer-encrypt|_.*)$/.test(item));
   if (name !== 'keydata' || !isKnown || address.length !== 1) return null;
   if (addressKey(address[0]?.[1] ?? '') !== addressKey(from)) return null;
   return /^[A-Za-z0-9+/]{40,}={0,2}$/.test(keydata) ? Buffer.from(keydata, 'base64') : null;

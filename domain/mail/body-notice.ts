@@ -11,14 +11,14 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { statusTexts } from './status-texts.ts';
-import { firstTexts, isHtml, type Replacement, textInstead, textOfPart, withReplaced } from './text-parts.ts';
+import { firstTexts, isHtml, type Replacement, replaceText, textOfPart, withReplaced } from './text-parts.ts';
 
 export function bodyNotice(status: string, language: Language, own: NoticeText | undefined): string {
   const builtIn = { subject: '', text: statusTexts(language)('bodyFrame', { status }) };
   return applyCustomText(own, builtIn, { status }).text;
 }
 
-export interface BodyWord {
+export interface BodyNotice {
   readonly text: string;
   /** An address in it that HTML makes a link of. */
   readonly link?: string;
@@ -28,7 +28,7 @@ export interface BodyWord {
 export function withBodyNotice(
   octets: Octets,
   root: MimeEntity,
-  notice: BodyWord,
+  notice: BodyNotice,
   place: 'top' | 'bottom',
 ): Iterable<Uint8Array> | null {
   const replaced = textsWithNotice(octets, root, notice, place);
@@ -38,14 +38,14 @@ export function withBodyNotice(
 export function textsWithNotice(
   octets: Octets,
   root: MimeEntity,
-  notice: BodyWord,
+  notice: BodyNotice,
   place: 'top' | 'bottom',
 ): Replacement[] {
   return firstTexts(octets, root).flatMap((part) => {
     const text = textOfPart(octets, part);
     if (text === null) return [];
     return [
-      textInstead(part, isHtml(part) ? inHtml(text, notice, place) : inPlain(text, notice.text, place)),
+      replaceText(part, isHtml(part) ? inHtml(text, notice, place) : inPlain(text, notice.text, place)),
     ];
   });
 }
@@ -54,7 +54,7 @@ const inPlain = (text: string, notice: string, place: 'top' | 'bottom'): string 
   place === 'top' ? `${notice}\n\n${text}` : `${text.trimEnd()}\n\n${notice}\n`;
 
 /** Styles of the mail do not hide it: those of an element with `!important` go before them. */
-const LOOK = [
+const NOTICE_STYLE = [
   'display:block',
   'visibility:visible',
   'opacity:1',
@@ -74,21 +74,21 @@ const LOOK = [
 
 const escaped = (text: string): string => text.replace(/[&<>"']/g, (c) => `&#${c.charCodeAt(0)};`);
 
-function inHtml(html: string, { text, link }: BodyWord, place: 'top' | 'bottom'): string {
+function inHtml(html: string, { text, link }: BodyNotice, place: 'top' | 'bottom'): string {
   const address = link === undefined ? '' : escaped(link);
   const lines = text
     .split('\n')
     .map((line) => (line === link ? `<a href="${address}">${address}</a>` : escaped(line)));
-  const box = `<div style="${LOOK}">${lines.join('<br>')}</div>`;
+  const box = `<div style="${NOTICE_STYLE}">${lines.join('<br>')}</div>`;
   const { markup, end } = withoutHidden(html);
   const body = markup.search(/<body[\s>]/i);
-  const start = body === -1 ? behindHead(markup) : endOfTag(markup, body, true) + 1;
+  const start = body === -1 ? afterHead(markup) : endOfTag(markup, body, true) + 1;
   const closing = Math.max(start, markup.toLowerCase().lastIndexOf('</body'));
   const at = place === 'top' ? start : closing === start ? end : closing;
   return `${html.slice(0, at)}${box}${html.slice(at)}`;
 }
 
-function behindHead(markup: string): number {
+function afterHead(markup: string): number {
   const head = /<\/head\s*>/i.exec(markup) ?? /^\s*(?:<!doctype[^>]*>\s*)?(?:<html[^>]*>)?/i.exec(markup);
   return head === null ? 0 : head.index + head[0].length;
 }

@@ -5,7 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import { dispositionOf, fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
-import { decodeEncodedWords, decodeLikeOthers } from '#domain/formats/mime/encoded-word.ts';
+import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
 import { lineRunsOf, linesIn } from '#domain/formats/mime/lines.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
@@ -89,14 +89,14 @@ function filesOf(scan: Scan, entity: MimeEntity, place: Place): AttachmentFacts[
     return filesOfSmime(scan, entity, place.parent === null ? [] : [file]) ?? [opaque];
   if (/^message\/(?:rfc822|global)$/.test(type) || /\.eml$/i.test(file.name)) {
     const inner = filesOfMessage(scan, entity);
-    return inner ? [file, ...inner.map((one) => ({ ...one, isInside: true }))] : [opaque];
+    return inner ? [file, ...inner.map((item) => ({ ...item, isInside: true }))] : [opaque];
   }
   const embedded = embeddedFiles(scan.octets, entity);
   if (!isShownAsFile(entity, place)) return embedded;
   const renamed = otherNames(entity, file.name).map((name) => ({ name, type, isInside: true }));
   const retyped = [file, ...renamed]
     .map(({ name }) => ({ name, type: documentType(name) ?? type, isInside: true }))
-    .filter((one) => one.type !== type);
+    .filter((item) => item.type !== type);
   return [file, ...renamed, ...retyped, ...embedded];
 }
 
@@ -201,7 +201,7 @@ function isShownAsFile(entity: MimeEntity, { parent, references }: Place): boole
   if (references && isPicture(type, name)) {
     const id = firstValue(entity.header, 'content-id')?.replace(/^<|>$/g, '') ?? '';
     const location = firstValue(entity.header, 'content-location') ?? '';
-    return ![id, location].some((one) => references().has(one.toLowerCase()));
+    return ![id, location].some((item) => references().has(item.toLowerCase()));
   }
   if (name !== '') return true;
   const isAlternative = parent?.contentType.value === 'multipart/alternative' && type.startsWith('text/');
@@ -272,7 +272,7 @@ function otherNames(entity: MimeEntity, shown: string): string[] {
     );
   const names = given.map((text) => {
     // Windows drops trailing dots and spaces.
-    const name = decodeEncodedWords(text, decodeLikeOthers).replace(/^'|['. ]{1,9}$/g, '');
+    const name = decodeEncodedWords(text, decodeLeniently).replace(/^'|['. ]{1,9}$/g, '');
     return name === '' || extensionOf(name) !== '' ? name : `${name}${typeExtension(entity)}`;
   });
   return [...new Set(names)].filter((name) => !['', extensionOf(shown)].includes(extensionOf(name)));

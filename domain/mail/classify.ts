@@ -24,7 +24,7 @@ import type {
 } from '#domain/policy/facts.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 
-import { type Author, wasPassedOn } from './author.ts';
+import { type Author, wasForwarded } from './author.ts';
 import { isBounce } from './author-claim.ts';
 import { type MailProperties, propertiesOf, sensitivityLabels } from './properties.ts';
 import { isWhollyClearSigned, protectionOf } from './protection-kind.ts';
@@ -81,8 +81,8 @@ export function classifyMail(
   const from = parseFrom(mail.entity.header.fields);
   const properties = propertiesOf(mail.octets, mail.entity);
   // Whoever outside wrote a mail that comes back by a redirect gives no commands either.
-  const isObeyed = mail.header.session.zone !== 'outside' && !wasPassedOn(mail.entity.header);
-  const wordsGiven = isObeyed ? properties.markedWords : [];
+  const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
+  const wordsGiven = acceptsCommands ? properties.markedWords : [];
   const hasAbsent = people.recipients.some(({ absent }) => absent);
   const addressed = new Set(hasAbsent ? people.recipients.map(({ address }) => addressKey(address)) : []);
   return {
@@ -177,14 +177,14 @@ function recipientFacts(
     ...(r.absent && {
       absent: {
         alone: r.absent.alone,
-        readers: r.absent.readers.map((reader) => deputyFacts(reader, addressed)),
+        readers: r.absent.readers.map((reader) => delegateFacts(reader, addressed)),
       },
     }),
   };
 }
 
 /** A deputy reads in a mail program: nobody sends colleagues a PDF with a password. */
-const deputyFacts = (reader: Absence['readers'][number], addressed: ReadonlySet<string>): DeputyFacts => ({
+const delegateFacts = (reader: Absence['readers'][number], addressed: ReadonlySet<string>): DeputyFacts => ({
   address: reader.address,
   withPrivate: reader.withPrivate,
   isAddressed: addressed.has(addressKey(reader.address)),

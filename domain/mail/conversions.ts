@@ -45,7 +45,7 @@ function listed(heading: string, labels: readonly string[]): string[] {
 }
 
 /** For programs. */
-export const conversionWords = ({ disarmed, signatureRemoved, outlookOnly }: Conversions): string[] => [
+export const conversionTokens = ({ disarmed, signatureRemoved, outlookOnly }: Conversions): string[] => [
   ...(disarmed ? ['disarmed'] : []),
   ...(signatureRemoved ? ['signed'] : []),
   ...(outlookOnly ? ['winmail'] : []),

@@ -13,9 +13,9 @@ const tagOf = (language: Language): string => statusTexts(language)('delegateTag
 const MARK = new RegExp(`^\\[(?:${LANGUAGES.map(tagOf).join('|')}) [^\\s@]+@[^\\s@]+\\]$`);
 
 /** `tag`: in lower case, with its square brackets. */
-export const isDeputyMark = (tag: string): boolean => MARK.test(tag);
+export const isDelegateMark = (tag: string): boolean => MARK.test(tag);
 
-export function deputyMark({ header }: MimeEntity, absent: string, language: Language): HeaderEdit[] {
+export function delegateMark({ header }: MimeEntity, absent: string, language: Language): HeaderEdit[] {
   const subject = cleanLine(`[${tagOf(language)} ${absent}] ${subjectOf(header)}`);
   return [
     { kind: 'append', bytes: textField('X-Sealgate-Deputy-For', absent) },

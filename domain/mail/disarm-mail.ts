@@ -13,7 +13,7 @@ import { firstValue, structuredField } from '#domain/formats/mime/header.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { asciiBytes, gather, utf8Bytes } from '#domain/formats/mime/text.ts';
-import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity, PARTS_MAX, parseMime } from '#domain/formats/mime/tree.ts';
 import { disarmHtml } from './html-disarm.ts';
@@ -107,7 +107,7 @@ function hidesMarkup(octets: Octets, part: MimeEntity): boolean {
   return (
     inner.kind === 'failed' ||
     [...entitiesOf(inner.mail)].some(
-      (one) => isActive(one.contentType.value) || isWinmail(one) || isEncodedComposite(one),
+      (item) => isActive(item.contentType.value) || isWinmail(item) || isEncodedComposite(item),
     )
   );
 }
@@ -165,7 +165,9 @@ function* withHeader(header: Uint8Array, content: Iterable<Uint8Array>): Generat
 }
 
 function* asAttachment(octets: Octets, part: MimeEntity): Generator<Uint8Array> {
-  const fields = part.header.fields.filter((field) => field.key !== 'content-disposition').map(endedField);
+  const fields = part.header.fields
+    .filter((field) => field.key !== 'content-disposition')
+    .map(terminatedField);
   yield Buffer.concat([...fields, attachment(fileNameOf(part)), asciiBytes('\r\n')]);
   yield* octets.chunks(part.bodyStart, part.end);
 }
@@ -173,7 +175,7 @@ function* asAttachment(octets: Octets, part: MimeEntity): Generator<Uint8Array> 
 /** The part's own name stays, with `suffix`; HTML that was shown in the mail still is. */
 function headerWith(part: MimeEntity, type: string, charset: string | null, suffix: string): Uint8Array {
   const replaced = ['content-type', 'content-transfer-encoding', 'content-disposition'];
-  const kept = part.header.fields.filter((field) => !replaced.includes(field.key)).map(endedField);
+  const kept = part.header.fields.filter((field) => !replaced.includes(field.key)).map(terminatedField);
   const given = fileNameOf(part);
   const name = given === '' ? '' : `${given}${suffix}`;
   const disposition = part.header.fields.find((field) => field.key === 'content-disposition');
@@ -184,7 +186,7 @@ function headerWith(part: MimeEntity, type: string, charset: string | null, suff
       'Content-Type',
       formatParameterised(type, charset === null ? [] : [['charset', charset]]),
     ),
-    ...(isShown ? (disposition === undefined ? [] : [endedField(disposition)]) : [attachment(name)]),
+    ...(isShown ? (disposition === undefined ? [] : [terminatedField(disposition)]) : [attachment(name)]),
     structuredField('Content-Transfer-Encoding', 'base64'),
     asciiBytes('\r\n'),
   ]);

@@ -20,7 +20,7 @@ import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts'
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
-import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { type ReportKind, reportLanguages, reportTexts } from './report-texts.ts';
@@ -88,7 +88,7 @@ export function buildDsn(facts: DsnFacts): Uint8Array[] {
     structuredField('MIME-Version', '1.0'),
   ];
   const encoding = facts.content && transferEncodingOf(facts.content);
-  const parts = [peoplePart(facts, languages, Boolean(encoding)), statusPart(facts)];
+  const parts = [humanReadablePart(facts, languages, Boolean(encoding)), statusPart(facts)];
   if (facts.content && encoding) {
     // RFC 2045 §6.4: an enclosing entity declares the widest encoding of its parts.
     const declared = encoding === '8bit' ? [structuredField('Content-Transfer-Encoding', encoding)] : [];
@@ -123,7 +123,7 @@ export function referenceFields(original: Header | null): Uint8Array[] {
   return [structuredField('In-Reply-To', id), structuredField('References', id)];
 }
 
-function peoplePart(
+function humanReadablePart(
   facts: DsnFacts,
   languages: readonly Language[],
   hasContent: boolean,
@@ -242,7 +242,7 @@ function originalPart(original: Header, opened: boolean): Iterable<Uint8Array> {
 function quotedField(field: HeaderField): Uint8Array {
   const value = oneLine(field.value, QUOTED_FIELD_CHARACTERS_MAX);
   const raw = utf8Bytes(`${field.name}: ${value}\r\n`);
-  const tidy = tidyField(new HeaderField(raw, field.name.length, 0), QUOTED_LINE_OCTETS);
+  const tidy = normaliseField(new HeaderField(raw, field.name.length, 0), QUOTED_LINE_OCTETS);
   // An address with other letters before its @ has no form in ASCII: here it is only to be read.
   return isAscii(latin1Text(tidy)) ? tidy : textField(field.name, value);
 }

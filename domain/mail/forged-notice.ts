@@ -12,11 +12,11 @@ import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { statusTexts } from './status-texts.ts';
 import {
-  contentInstead,
   isHtml,
   type Replacement,
+  replaceText,
+  replaceWithContent,
   shownTexts,
-  textInstead,
   textOfPart,
   withReplaced,
 } from './text-parts.ts';
@@ -54,7 +54,7 @@ export function withoutForgedNotice(
   const texts = shownTexts(root).flatMap((part): Replacement[] => {
     const text = textOfPart(octets, part);
     const clean = text === null ? null : withoutPhrases(text, isHtml(part), phrases);
-    return clean === null || clean === text ? [] : [textInstead(part, clean)];
+    return clean === null || clean === text ? [] : [replaceText(part, clean)];
   });
   if (texts.length === 0) return null;
   const forged = texts.map(([part]) => part);
@@ -64,7 +64,11 @@ export function withoutForgedNotice(
       forged.some(({ start }) => start >= entity.start && start < entity.end),
   );
   const [content] = signed?.children ?? [];
-  return withReplaced(octets, root, signed && content ? [contentInstead(octets, signed, content)] : texts);
+  return withReplaced(
+    octets,
+    root,
+    signed && content ? [replaceWithContent(octets, signed, content)] : texts,
+  );
 }
 
 export function withoutPhrases(text: string, isMarkup: boolean, phrases: readonly string[]): string {

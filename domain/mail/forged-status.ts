@@ -3,7 +3,7 @@
  * with invisible characters, other brackets, inside encoded words of any charset.
  */
 import { joinSkeleton, skeletonOf, skeletonOfCharacter } from '#domain/formats/address/look-alike.ts';
-import { decodeEncodedWords, decodeLikeOthers } from '#domain/formats/mime/encoded-word.ts';
+import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
 import { textField } from '#domain/formats/mime/header.ts';
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import { fieldText } from '#domain/formats/mime/text.ts';
@@ -45,14 +45,14 @@ const looksLikeOurName = (text: string): boolean => skeletonOf(text).includes(OU
 
 /** The decoded subject without tags that look like ours; null when there is none. */
 function withoutForgedTags(value: string): string | null {
-  const decoded = decodeEncodedWords(value, decodeLikeOthers);
+  const decoded = decodeEncodedWords(value, decodeLeniently);
   const stripped = withoutTags(decoded);
   return stripped === decoded ? null : cleanLine(stripped);
 }
 
 const OUR_TAGS = new Set(Object.values(SUBJECT_TAGS).flat().map(skeletonOf));
 /** These alone make a reader believe, whatever stands beside them in the brackets. */
-const PROMISES = [
+const TRUST_PHRASES = [
   'signature valid',
   'valid signature',
   'Signatur gültig',
@@ -94,5 +94,5 @@ function withoutTags(text: string): string {
 function isTag(parts: readonly string[]): boolean {
   const skeleton = joinSkeleton(parts);
   if (skeleton.length === 0 || skeleton.length > SKELETON_MAX) return false;
-  return OUR_TAGS.has(skeleton) || PROMISES.some((promise) => skeleton.includes(promise));
+  return OUR_TAGS.has(skeleton) || TRUST_PHRASES.some((promise) => skeleton.includes(promise));
 }

@@ -5,7 +5,7 @@
 import { addressKey, withAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import { conversionWords } from './conversions.ts';
+import { conversionTokens } from './conversions.ts';
 import type { PlannedMail, Version } from './stages.ts';
 
 export interface CopyGroup {
@@ -44,7 +44,7 @@ interface Gathered extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
  */
 export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGroup[] {
   const groups = new Map<string, Gathered>();
-  const asItCame = closedVersions(mail);
+  const original = closedVersions(mail);
   const versions = new Map<Version, number>();
   const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
   for (let pass = 0; pass < passes; pass++) {
@@ -52,12 +52,12 @@ export function groupCopies(mail: PlannedMail, traits: RecipientTraits): CopyGro
       const copy = plan.copies[pass];
       const opened = mail.versions.get(plan.recipient);
       if (!copy || !opened) continue;
-      const version = copy.decrypt && !copy.untouched ? opened : asItCame(opened);
+      const version = copy.decrypt && !copy.untouched ? opened : original(opened);
       if (!versions.has(version)) versions.set(version, versions.size);
       const { sign, encrypt } = copy.protection;
       const reader = readerOf(copy, plan.recipient);
       const algorithms = (encrypt ?? sign) === 'smime' ? traits.abilities(reader) : '';
-      const language = copy.verify || conversionWords(version).length > 0 ? traits.language(reader) : '';
+      const language = copy.verify || conversionTokens(version).length > 0 ? traits.language(reader) : '';
       const beside = isBeside(copy, plan);
       const key = JSON.stringify([
         pass,
@@ -111,14 +111,14 @@ function closedVersions(mail: PlannedMail): (version: Version) => Version {
   const closed = new Map<Version, Version>();
   return (version) => {
     if (!version.opened) return version;
-    const made = closed.get(version) ?? {
+    const result = closed.get(version) ?? {
       octets: mail.octets,
       entity: mail.entity,
       verdict: version.verdict,
       opened: false,
     };
-    closed.set(version, made);
-    return made;
+    closed.set(version, result);
+    return result;
   };
 }
 

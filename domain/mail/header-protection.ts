@@ -13,7 +13,7 @@ import { type HeaderField, structuredField } from '#domain/formats/mime/header.t
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { contentFields, isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, bufferOver, latin1Text } from '#domain/formats/mime/text.ts';
-import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 /** RFC 5322 §2.1.1 */
@@ -50,10 +50,10 @@ export function protectHeader(
     // Bcc names who must not be known.
     if (isContentField(field) || field.key === 'hp-outer' || field.key === 'bcc') continue;
     hasVersion ||= field.key === 'mime-version';
-    const outside = encrypts && policy === 'hidden' ? hiddenForm(field) : tidyField(field);
+    const outside = encrypts && policy === 'hidden' ? hiddenForm(field) : normaliseField(field);
     if (outside !== null) outer.push(outside);
     if (isNeverProtected(field.key) || !isShown(field.key)) continue;
-    copies.push(tidyField(field, LINE_SHOULD));
+    copies.push(normaliseField(field, LINE_SHOULD));
     // RFC 9788 §2.2.1: only for encrypted mail; a field that is left out has no statement.
     if (encrypts && outside !== null) statements.push(asciiBytes('HP-Outer: '), outside);
   }
@@ -66,10 +66,10 @@ export function protectHeader(
 
 /** RFC 9788 §3.2.1 */
 function hiddenForm(field: HeaderField): Uint8Array | null {
-  if (isTrace(field.key)) return tidyField(field);
+  if (isTrace(field.key)) return normaliseField(field);
   if (field.key === 'subject') return structuredField(field.name, '[...]');
   const leftOut = field.key === 'comments' || field.key === 'keywords' || field.key === 'thread-topic';
-  return leftOut ? null : tidyField(field);
+  return leftOut ? null : normaliseField(field);
 }
 
 /** RFC 9788 §2.1.1: `hp` on the Content-Type, which a part without one gets (RFC 2045 §5.2). */

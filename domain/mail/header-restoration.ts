@@ -13,7 +13,7 @@ import { isNeverProtected, isShown, isStructural, isTrace } from '#domain/format
 import { type Header, type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
-import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 interface RestoredHeader {
@@ -58,9 +58,9 @@ export function restoreHeader(
   });
   const hasVersion = kept.some((field) => field.key === 'mime-version');
   const fields = Buffer.concat([
-    ...kept.map(endedField),
+    ...kept.map(terminatedField),
     ...(hasVersion ? [] : [structuredField('MIME-Version', '1.0')]),
-    ...taken.map(endedField),
+    ...taken.map(terminatedField),
     ...contentFieldsWithoutMark(payload),
   ]);
   return { fields, payload, scheme, confidential: confidentialOf(outer, inner), fromMismatch };
@@ -122,7 +122,7 @@ function contentFieldsWithoutMark(payload: MimeEntity): Uint8Array[] {
   const isMarked = parameters.has('hp') || parameters.has('protected-headers');
   let first = true;
   return payload.header.fields.filter(isContentField).map((field) => {
-    if (!isMarked || field.key !== 'content-type' || !first) return endedField(field);
+    if (!isMarked || field.key !== 'content-type' || !first) return terminatedField(field);
     first = false;
     const kept = [...parameters].filter(([name]) => name !== 'hp' && name !== 'protected-headers');
     return structuredField(field.name, formatParameterised(value, kept));

@@ -11,7 +11,7 @@ import { protectionOf } from './protection-kind.ts';
 import type { Technology } from './verdict.ts';
 
 /** Each says who, when or by which way; what is not named here may be content (Subject, Comments, Keywords). */
-const WAY_FIELDS: ReadonlySet<string> = new Set([
+const TRACE_FIELDS: ReadonlySet<string> = new Set([
   'return-path',
   'received',
   'resent-from',
@@ -55,7 +55,7 @@ export interface MailOutline {
 
 export function outlineOf(octets: Octets, root: MimeEntity): MailOutline {
   const fields = root.header.fields
-    .filter(({ key }) => WAY_FIELDS.has(key))
+    .filter(({ key }) => TRACE_FIELDS.has(key))
     .slice(0, FIELDS_MAX)
     .map(({ name, value }) => ({ name, value: shown(decodeEncodedWords(value), VALUE_CHARACTERS_MAX) }));
   const parts: OutlinePart[] = [];

@@ -63,7 +63,7 @@ export function buildNotice(facts: NoticeFacts): Uint8Array[] {
 }
 
 /** Whether a notice may answer this mail (RFC 3834 §2): not a program, not a list, not a bounce. */
-export function mayBeAnswered(sender: string | null, header: Header): boolean {
+export function mayAutoReply(sender: string | null, header: Header): boolean {
   if (sender === null || isProgramAddress(sender)) return false;
   return !isAutomatic(header) && !isFromList(header);
 }

@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { bufferOver, gather, latin1Text } from '#domain/formats/mime/text.ts';
-import { decodedBody, decodedFront } from '#domain/formats/mime/transfer.ts';
+import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isUnencryptedArmour } from './openpgp-structure.ts';
 import type { Technology } from './verdict.ts';
@@ -91,7 +91,7 @@ const CMS_KINDS: readonly (readonly [string, ProtectionFound['kind']])[] = [
 /** By the first bytes of the content, because the `smime-type` parameter can be missing or wrong. */
 export function cmsKindOf(octets: Octets, entity: MimeEntity): ProtectionFound['kind'] {
   let head = '';
-  for (const piece of decodedFront(octets, entity)) {
+  for (const piece of decodedPrefix(octets, entity)) {
     head += Buffer.from(bufferOver(piece).subarray(0, CMS_HEAD_OCTETS)).toString('hex');
     if (head.length >= CMS_HEAD_OCTETS * 2) break;
   }

@@ -32,11 +32,11 @@ export function parseSenderPath(path: string): SenderPath {
   if (at < 1 || domain === null) return strict;
   const local = text.slice(0, at);
   // The strict parser judges all the rest: length, invisible characters, encoded words.
-  const judged = parseMailbox(
+  const result = parseMailbox(
     `${DOTTED_LOCAL.test(local) ? `"${local}"` : local.replace(/[%!]/g, '_')}@${domain.safe}`,
   );
-  if (!judged.ok) return judged;
-  const written = ROUTED_LOCAL.test(local) ? local : judged.address.local;
+  if (!result.ok) return result;
+  const written = ROUTED_LOCAL.test(local) ? local : result.address.local;
   return { ok: true, address: `${written}@${domain.text}` };
 }
 

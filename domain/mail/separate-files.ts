@@ -11,7 +11,7 @@ import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts'
 import { contentFields, entityPieces, messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, gather, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { type BodyWord, withBodyNotice } from './body-notice.ts';
+import { type BodyNotice, withBodyNotice } from './body-notice.ts';
 
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 const OPEN = /^multipart\/(?:mixed|alternative|related)$/;
@@ -40,11 +40,11 @@ export function fileBytes(entity: MimeEntity): number {
 }
 
 /** In pieces. `files`: of `separateFiles`. */
-export function withWordInstead(
+export function replaceFilesWithLink(
   octets: Octets,
   root: MimeEntity,
   files: ReadonlySet<MimeEntity>,
-  word: BodyWord,
+  word: BodyNotice,
   newBoundary: () => string,
 ): Iterable<Uint8Array> {
   const emptied = new Set<MimeEntity>(files);
@@ -61,11 +61,11 @@ export function withWordInstead(
   const parsed = parseMime(rest);
   if (parsed.kind !== 'continue') throw new Error('a mail that was readable is not any more');
   return (
-    withBodyNotice(rest, parsed.mail, word, 'top') ?? wordInFront(rest, parsed.mail, word, newBoundary())
+    withBodyNotice(rest, parsed.mail, word, 'top') ?? prependNotice(rest, parsed.mail, word, newBoundary())
   );
 }
 
-const textPart = ({ text }: BodyWord): Uint8Array =>
+const textPart = ({ text }: BodyNotice): Uint8Array =>
   gather(
     entityPieces(
       gather([
@@ -77,10 +77,10 @@ const textPart = ({ text }: BodyWord): Uint8Array =>
   );
 
 /** Where there is no text that it could stand in, or none that can be read. */
-function* wordInFront(
+function* prependNotice(
   octets: Octets,
   root: MimeEntity,
-  word: BodyWord,
+  word: BodyNotice,
   boundary: string,
 ): Generator<Uint8Array> {
   yield messageFields(root);

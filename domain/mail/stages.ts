@@ -8,13 +8,13 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { EnvelopeRecipient, RuleNotice, SpoolHeader, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import type { CloudWays } from '#domain/mail/cloud/cloud-routes.ts';
+import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
 import type { NoticeTemplate } from '#domain/partners/notices/notice-template.ts';
 import type { MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
-import type { Stranger } from './author.ts';
+import type { ExternalSender } from './author.ts';
 import type { Conversions } from './conversions.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -150,18 +150,21 @@ export interface ProtectedMail extends PlannedMail {
   /** In the words of the sender's mail domain; absent: built in. */
   readonly senderNotices?: NoticeTemplate | undefined;
   /** Not null: reports to the sender do not name recipients that he did not write to. */
-  readonly stranger: Stranger | null;
+  readonly stranger: ExternalSender | null;
   readonly notices: readonly OutgoingNotice[];
   /** Mail domain → organisation; absent: there is one organisation only. */
   readonly domainOwners?: Readonly<Record<string, string>>;
   /** Absent: no mail server in a cloud has to do with it. */
-  readonly cloud?: CloudWays | undefined;
+  readonly cloud?: CloudRouting | undefined;
 }
 
 /**
  * Who gets what there is to tell about a mail, and whose PDF passwords it goes under.
  * The author where it is one of ours, who may have no envelope sender, or one that is a program's; null: nobody.
  */
-export function answerableFor({ header, facts }: Pick<ClassifiedMail, 'header' | 'facts'>): string | null {
+export function responsibleSender({
+  header,
+  facts,
+}: Pick<ClassifiedMail, 'header' | 'facts'>): string | null {
   return facts.author ?? header.envelope.sender;
 }

@@ -16,7 +16,7 @@ import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { type Conversions, conversionNotices, conversionWords } from './conversions.ts';
+import { type Conversions, conversionNotices, conversionTokens } from './conversions.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
 import { type StatusTexts, statusTexts } from './status-texts.ts';
 import { type SignaturePhrase, subjectTag } from './subject-tags.ts';
@@ -41,7 +41,7 @@ interface StatusFacts {
 export async function statusEdits(facts: StatusFacts): Promise<HeaderEdit[]> {
   const { entity, verdict, takenOut = [], conversions = {} } = facts;
   const language = facts.language ?? 'en';
-  const converted = conversionWords(conversions);
+  const converted = conversionTokens(conversions);
   const word = statusWord(verdict) ?? (takenOut.length + converted.length > 0 ? 'not-protected' : null);
   if (word === null) return [];
   const line = [
@@ -133,7 +133,7 @@ function statusLine(word: string, verdict: Verdict, spoolId: string): string {
   if (verdict.timeStamp) parts.push(`time-stamp=${timeStampWord(verdict.timeStamp)}`);
   if (verdict.onBehalf) parts.push('on-behalf=yes');
   if (verdict.writtenIn) parts.push(`writer=${asToken(verdict.writtenIn.address)}`);
-  for (const what of new Set(verdict.left?.map((one) => one.what))) parts.push(`left=${what}`);
+  for (const what of new Set(verdict.left?.map((item) => item.what))) parts.push(`left=${what}`);
   for (const algorithm of usedAlgorithms(verdict)) parts.push(`used=${asToken(algorithm)}`);
   for (const algorithm of weakAlgorithms(verdict)) parts.push(`weak=${asToken(algorithm)}`);
   return parts.join('; ');
@@ -192,11 +192,11 @@ function statusText(verdict: Verdict, header: Header, language: Language): strin
   const { writtenIn } = verdict;
   if (writtenIn) return cleanLine(t(`report.writtenIn.${writtenIn.place}`, { address: writtenIn.address }));
   const sentences = [...encryptionTexts(verdict, t), ...signatureTexts(verdict, header, t)];
-  if (verdict.timeStamp && tellsOfTime(verdict)) sentences.push(timeStampText(verdict.timeStamp, t));
+  if (verdict.timeStamp && mentionsTime(verdict)) sentences.push(timeStampText(verdict.timeStamp, t));
   const revokedAtMs = verdict.signer?.revokedLaterAtMs;
   if (revokedAtMs !== undefined) sentences.push(t('report.revokedLater', { at: timeText(revokedAtMs) }));
   for (const what of ['encrypted', 'signed'] as const) {
-    const reasons = new Set(verdict.left?.filter((one) => one.what === what).map(({ why }) => why));
+    const reasons = new Set(verdict.left?.filter((item) => item.what === what).map(({ why }) => why));
     for (const why of reasons) sentences.push(`${t(`report.left.${what}`)} ${t(`report.whyLeft.${why}`)}.`);
   }
   const weak = weakAlgorithms(verdict);
@@ -254,7 +254,7 @@ function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): strin
 }
 
 /** When a signature was made means nothing when it is wrong for another reason than its time. */
-const tellsOfTime = ({ problem, timeStamp }: Verdict): boolean =>
+const mentionsTime = ({ problem, timeStamp }: Verdict): boolean =>
   problem === null || problem === 'expired' || timeStamp?.outcome !== 'valid';
 
 /** As everybody reads it, whatever the language: `2030-01-15 09:30 UTC`. */

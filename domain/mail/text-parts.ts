@@ -50,13 +50,13 @@ export function textOfPart(octets: Octets, part: MimeEntity): string | null {
 /** An entity that stands in the place of another, without the fields of the mail around it. */
 export type Replacement = readonly [entity: MimeEntity, pieces: Iterable<Uint8Array>];
 
-export function textInstead(part: MimeEntity, text: string): Replacement {
+export function replaceText(part: MimeEntity, text: string): Replacement {
   const body = encodeQuotedPrintable([utf8Bytes(text.replace(/\r?\n|\r/g, '\r\n'))]);
   return [part, entityPieces(contentFields(part, 'quoted-printable', 'utf-8'), body)];
 }
 
 /** Its own first part, as it stands: a signed text without its signature. */
-export const contentInstead = (octets: Octets, signed: MimeEntity, content: MimeEntity): Replacement => [
+export const replaceWithContent = (octets: Octets, signed: MimeEntity, content: MimeEntity): Replacement => [
   signed,
   entityPieces(contentFields(content, null), octets.chunks(content.bodyStart, content.end)),
 ];

@@ -150,7 +150,7 @@ export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClo
   // An intact signature around the encryption must not hide a bad one.
   const others = signed.filter((layer) => layer.problem !== 'around-encryption');
   const ofSender = others.findLast((layer) => layer.signer !== null && layer.problem !== 'address-mismatch');
-  const judged =
+  const result =
     green ?? others.findLast((layer) => layer.onBehalf) ?? ofSender ?? others.at(-1) ?? signed.at(-1);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const closed =
@@ -158,12 +158,12 @@ export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClo
   return {
     layers,
     ...(left.length > 0 ? { left } : {}),
-    signature: good ?? (judged ? 'not-verified' : 'none'),
+    signature: good ?? (result ? 'not-verified' : 'none'),
     encryption: closed ? 'not-opened' : encrypted.length === 0 ? 'none' : 'opened',
-    signer: judged?.signer ?? null,
-    problem: green ? null : (judged?.problem ?? (judged ? 'part-only' : null)),
-    ...(judged?.onBehalf && !green ? { onBehalf: true } : {}),
-    ...(judged?.timeStamp && { timeStamp: judged.timeStamp }),
+    signer: result?.signer ?? null,
+    problem: green ? null : (result?.problem ?? (result ? 'part-only' : null)),
+    ...(result?.onBehalf && !green ? { onBehalf: true } : {}),
+    ...(result?.timeStamp && { timeStamp: result.timeStamp }),
   };
 }
 

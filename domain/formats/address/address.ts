@@ -158,10 +158,10 @@ const tables = new WeakMap<readonly Addressed[], ReadonlyMap<string, Addressed>>
  * The first one with exactly this address. The list must not change afterwards.
  */
 export function withAddress<One extends Addressed>(list: readonly One[], address: string): One | undefined {
-  if (list.length <= SHORT_MAX) return list.find((one) => one.address === address);
+  if (list.length <= SHORT_MAX) return list.find((item) => item.address === address);
   let table = tables.get(list);
   if (!table) {
-    table = new Map(list.toReversed().map((one) => [one.address, one]));
+    table = new Map(list.toReversed().map((item) => [item.address, item]));
     tables.set(list, table);
   }
   return table.get(address) as One | undefined;

@@ -7,7 +7,7 @@
  */
 
 /** Latin letter, then what looks like it: Cyrillic, Greek, Armenian, small capitals, digits. NFKD brings the rest. */
-const LOOKS = [
+const CONFUSABLES = [
   'aаАαΑᴀɑ4@',
   'bвВβΒʙьЬъƄ68',
   'cсСϲᴄϹ€',
@@ -34,8 +34,8 @@ const LOOKS = [
   'yуУγΥʏүҮ',
   'zΖζᴢ2',
 ];
-const LATIN_LOOK = new Map(
-  LOOKS.flatMap((group) => {
+const LATIN_CONFUSABLE = new Map(
+  CONFUSABLES.flatMap((group) => {
     const [latin, ...others] = Array.from(group);
     return others.map((character): [string, string] => [character, latin!]);
   }),
@@ -51,7 +51,7 @@ export function skeletonOfCharacter(character: string): string {
   if (found !== undefined) return found;
   let skeleton = '';
   for (const part of character.normalize('NFKD')) {
-    const letter = LATIN_LOOK.get(part) ?? part.toLowerCase().replace('ß', 'ss').replace('æ', 'ae');
+    const letter = LATIN_CONFUSABLE.get(part) ?? part.toLowerCase().replace('ß', 'ss').replace('æ', 'ae');
     skeleton += letter.replace(/[^a-z]/g, '');
   }
   if (known.size < KNOWN_MAX) known.set(character, skeleton);

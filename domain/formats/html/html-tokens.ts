@@ -51,8 +51,8 @@ export function* htmlTokens(html: string): Generator<HtmlToken> {
 }
 
 /** Position of the `>` that ends a tag; -1 when there is none. */
-export function endOfTag(html: string, open: number, heedQuotes: boolean): number {
-  if (!heedQuotes) return html.indexOf('>', open);
+export function endOfTag(html: string, open: number, respectQuotes: boolean): number {
+  if (!respectQuotes) return html.indexOf('>', open);
   for (let at = open + 1; at < html.length; at += 1) {
     const c = html[at];
     if (c === '>') return at;

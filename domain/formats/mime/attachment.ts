@@ -16,7 +16,7 @@ interface Attachment {
 }
 
 /** Parts that belong to a signature or ciphertext, not to the content. */
-const MACHINERY = new Set([
+const PROTOCOL_TYPES = new Set([
   'application/pkcs7-signature',
   'application/x-pkcs7-signature',
   'application/pgp-signature',
@@ -41,7 +41,7 @@ export function attachmentsOf(root: MimeEntity): Attachment[] {
 
 function isAttachment(entity: MimeEntity, isRoot: boolean, inRelated: boolean): boolean {
   const type = entity.contentType.value;
-  if (MACHINERY.has(type)) return false;
+  if (PROTOCOL_TYPES.has(type)) return false;
   const disposition = dispositionOf(entity);
   if (isRoot && /^application\/(?:x-)?pkcs7-mime$/.test(type)) return false;
   if (disposition === 'attachment') return true;
@@ -72,7 +72,7 @@ export function dispositionOf(entity: MimeEntity): string {
 const WORD_CHARACTERS_MAX = 60;
 
 /** What a file is called, as one word: among our own words a stranger's name must not read like more of them. */
-export const fileWord = (entity: MimeEntity): string =>
+export const fileLabel = (entity: MimeEntity): string =>
   (fileNameOf(entity) || entity.contentType.value)
     .slice(0, WORD_CHARACTERS_MAX)
     .replace(/[^\p{L}\p{N}._@+-]+/gu, '_');

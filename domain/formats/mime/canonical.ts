@@ -8,14 +8,14 @@
 import { Buffer } from 'node:buffer';
 import { isFile } from './attachment.ts';
 import { decodeBase64, encodeBase64 } from './base64.ts';
-import { isStrippedOnTheWay } from './field-classes.ts';
+import { isStrippedInTransit } from './field-classes.ts';
 import { endsWithCrlf, type Findings, inspect, isSevenBit, lineEndsToCrlf } from './findings.ts';
 import type { Octets } from './octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from './quoted-printable.ts';
 import { contentFields, isContentField } from './split-header.ts';
 import { guessedCharset } from './stray-text.ts';
 import { asciiBytes, latin1Text } from './text.ts';
-import { tidyField } from './tidy-field.ts';
+import { normaliseField } from './tidy-field.ts';
 import type { MimeEntity } from './tree.ts';
 
 interface PreparedBody {
@@ -224,14 +224,14 @@ function planBetween(octets: Octets, start: number, end: number, isComment: bool
 function planHeader(octets: Octets, child: MimeEntity, plan: Plan, inMultipart: boolean) {
   const { encoding, charset = null } = plan;
   const original = octets.slice(child.start, child.bodyStart);
-  const asItIs =
+  const unchanged =
     isSevenBit(inspect([original])) && (child.bodyStart > child.headerEnd || child.end === child.headerEnd);
   const { fields } = child.header;
-  const kept = inMultipart ? fields.filter((field) => !isStrippedOnTheWay(field.key)) : fields;
-  if (encoding === null && asItIs && kept.length === fields.length) {
+  const kept = inMultipart ? fields.filter((field) => !isStrippedInTransit(field.key)) : fields;
+  if (encoding === null && unchanged && kept.length === fields.length) {
     return { steps: [copy(child.start, child.bodyStart)], changed: false, sevenBit: true };
   }
-  const others = kept.filter((field) => !isContentField(field)).map((field) => tidyField(field));
+  const others = kept.filter((field) => !isContentField(field)).map((field) => normaliseField(field));
   const bytes = Buffer.concat([...others, contentFields(child, encoding, charset), asciiBytes('\r\n')]);
   return { steps: [{ bytes }], changed: true, sevenBit: isSevenBit(inspect([bytes])) };
 }

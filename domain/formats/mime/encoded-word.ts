@@ -56,7 +56,7 @@ function textOf(run: Run | null, unknown: UnknownCharset): string {
 }
 
 /** Charsets that we do not know and a reader might: UTF-7 (RFC 2152), else the octets as they are. */
-export function decodeLikeOthers(charset: string, bytes: Uint8Array): string {
+export function decodeLeniently(charset: string, bytes: Uint8Array): string {
   const text = latin1Text(bytes);
   if (!/utf-?7/.test(charset)) return text;
   return text.replace(/\+([A-Za-z0-9+/]*)-?/g, (_, base64: string) => {

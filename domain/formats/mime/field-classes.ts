@@ -64,7 +64,7 @@ const STRIPPED = new Set([
 ]);
 
 /** What ready-made filters of mail servers take out, in the headers of parts, too: a signature over it would break. */
-export const isStrippedOnTheWay = (key: string): boolean => STRIPPED.has(key);
+export const isStrippedInTransit = (key: string): boolean => STRIPPED.has(key);
 
 /** Bcc is not the business of any recipient; HP-Outer is the protection's own (RFC 9788 §2.2). */
 export const isNeverProtected = (key: string): boolean =>
@@ -101,4 +101,4 @@ export const isShown = (key: string): boolean => SHOWN.has(key);
 export const isKnownName = (key: string): boolean =>
   NAMES.has(key) || /^(?:x|content|list|resent|arc|original|downgraded)-/.test(key);
 
-export const standsOnce = (key: string): boolean => ONCE.has(key);
+export const isSingleton = (key: string): boolean => ONCE.has(key);

@@ -21,15 +21,15 @@ import {
   usedBoundary,
 } from './stray-text.ts';
 import { asciiBytes, bufferOver, gather } from './text.ts';
-import { tidyField } from './tidy-field.ts';
+import { normaliseField } from './tidy-field.ts';
 import { decodedBody } from './transfer.ts';
 import type { MimeEntity } from './tree.ts';
 import { endOfScriptFields } from './unended-header.ts';
 
 /** The mended mail, to be parsed anew; null when there is nothing to mend. `newBoundary` gives one that nothing holds. */
-export function mendMail(octets: Octets, root: MimeEntity, newBoundary: () => string): Octets | null {
+export function repairMail(octets: Octets, root: MimeEntity, newBoundary: () => string): Octets | null {
   const writer = new Writer(octets);
-  mendEntity(writer, root, newBoundary);
+  repairEntity(writer, root, newBoundary);
   writer.copy(root.end, octets.sizeBytes);
   return writer.changed ? joinOctets(writer.pieces()) : null;
 }
@@ -88,7 +88,7 @@ class Writer {
 const SEALED = /^(?:multipart\/(?:signed|encrypted)|application\/(?:x-)?pkcs7-mime)$/;
 
 /** `newBoundary` null: inside an attached mail, which is evidence; only its form is mended. */
-function mendEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => string) | null): void {
+function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => string) | null): void {
   const type = entity.contentType.value;
   const isSealed = SEALED.test(type);
   if (!isSealed && (indentParameters(writer, entity) || decodeMultipart(writer, entity))) return;
@@ -133,7 +133,7 @@ function decodeMultipart(writer: Writer, entity: MimeEntity): boolean {
   if (!body.includes(`--${contentType.parameters.get('boundary')}\r\n`) || !isSevenBit(inspect([body])))
     return false;
   const fields = header.fields.filter(({ key }) => key !== 'content-transfer-encoding');
-  writer.write(Buffer.concat([...fields.map((field) => tidyField(field)), asciiBytes('\r\n')]));
+  writer.write(Buffer.concat([...fields.map((field) => normaliseField(field)), asciiBytes('\r\n')]));
   writer.write(body);
   return true;
 }
@@ -149,7 +149,7 @@ function writeHeader(writer: Writer, entity: MimeEntity, fieldsEnd: number): voi
       toGuess = false;
       continue;
     }
-    const tidy = line instanceof HeaderField ? tidyField(line) : line.raw;
+    const tidy = line instanceof HeaderField ? normaliseField(line) : line.raw;
     if (tidy === line.raw) writer.copy(line.start, line.end);
     else writer.write(tidy);
   }
@@ -185,7 +185,7 @@ function writeBody(
   let at = start;
   for (const child of children) {
     writer.copy(at, child.start);
-    mendEntity(writer, child, contentType.value.startsWith('message/') ? null : newBoundary);
+    repairEntity(writer, child, contentType.value.startsWith('message/') ? null : newBoundary);
     at = child.end;
   }
   writer.copy(at, end);
@@ -194,7 +194,7 @@ function writeBody(
 /** The entity and the texts that stood beside its parts, in their order, as parts of a multipart/mixed. */
 function wrap(writer: Writer, entity: MimeEntity, stray: StrayTexts, newBoundary: () => string): void {
   const boundary = newBoundary();
-  const others = entity.header.fields.filter((field) => !isContentField(field)).map((f) => tidyField(f));
+  const others = entity.header.fields.filter((field) => !isContentField(field)).map((f) => normaliseField(f));
   writer.write(
     Buffer.concat([...others, structuredField('Content-Type', `multipart/mixed; boundary="${boundary}"`)]),
   );

@@ -11,7 +11,7 @@ import { type Findings, inspect } from './findings.ts';
 import { structuredField } from './header.ts';
 import type { Octets } from './octets.ts';
 import { contentFields, entityPieces, isContentField } from './split-header.ts';
-import { tidyField } from './tidy-field.ts';
+import { normaliseField } from './tidy-field.ts';
 import { type MimeEntity, parseMime } from './tree.ts';
 
 export interface SevenBitForm {
@@ -36,7 +36,7 @@ function encodedHeader(entity: MimeEntity, encoding: string | null, charset: str
   const others = entity.header.fields.filter((field) => !isContentField(field));
   const hasVersion = others.some(({ key }) => key === 'mime-version');
   return Buffer.concat([
-    ...others.map((field) => tidyField(field)),
+    ...others.map((field) => normaliseField(field)),
     ...(hasVersion ? [] : [structuredField('MIME-Version', '1.0')]),
     contentFields(entity, encoding, charset),
   ]);

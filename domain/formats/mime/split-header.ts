@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer';
 import { type HeaderField, structuredField } from './header.ts';
 import { formatParameterised } from './parameters.ts';
 import { asciiBytes } from './text.ts';
-import { endedField, tidyField } from './tidy-field.ts';
+import { normaliseField, terminatedField } from './tidy-field.ts';
 import type { MimeEntity } from './tree.ts';
 
 /** RFC 2045 §9: all fields that describe content begin with `Content-`. */
@@ -25,7 +25,7 @@ export function contentFields(
   for (const field of entity.header.fields) {
     if (!isContentField(field)) continue;
     if (charset !== null && field.key === 'content-type') continue;
-    if (encoding === null || field.key !== 'content-transfer-encoding') pieces.push(tidyField(field));
+    if (encoding === null || field.key !== 'content-transfer-encoding') pieces.push(normaliseField(field));
   }
   if (charset !== null) {
     const parameters = new Map([...contentType.parameters, ['charset', charset] as const]);
@@ -43,7 +43,7 @@ export function messageFields(entity: MimeEntity): Uint8Array {
   for (const field of entity.header.fields) {
     if (isContentField(field)) continue;
     hasVersion ||= field.key === 'mime-version';
-    pieces.push(endedField(field));
+    pieces.push(terminatedField(field));
   }
   if (!hasVersion) pieces.push(structuredField('MIME-Version', '1.0'));
   return Buffer.concat(pieces);

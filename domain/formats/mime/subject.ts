@@ -3,7 +3,7 @@
  */
 
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
-import { decodeEncodedWords, decodeLikeOthers } from './encoded-word.ts';
+import { decodeEncodedWords, decodeLeniently } from './encoded-word.ts';
 import { firstValue, type Header } from './header.ts';
 
 /** Decoded, controls as spaces; empty when there is none. */
@@ -13,7 +13,7 @@ export function subjectOf(header: Header): string {
 
 /** For rules, which must find a command or a keyword even in an unknown charset. Other characters may then be wrong. */
 export function subjectForRules(header: Header): string {
-  return cleanLine(decodeEncodedWords(firstValue(header, 'subject') ?? '', decodeLikeOthers));
+  return cleanLine(decodeEncodedWords(firstValue(header, 'subject') ?? '', decodeLeniently));
 }
 
 /** Text that fits into one line of a header field or a page, and turns nothing around that stands beside it there. */

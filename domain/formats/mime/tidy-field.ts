@@ -15,11 +15,11 @@ import { isAscii, latin1Text } from './text.ts';
 const LINE_OCTETS_MAX = 980;
 
 /** Lines longer than `octetsMax` are folded anew; unfolded the value is the same. */
-export function tidyField(field: HeaderField, octetsMax = LINE_OCTETS_MAX): Uint8Array {
+export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX): Uint8Array {
   if (isShortLine(field.raw, octetsMax)) return field.raw;
   const text = latin1Text(field.raw);
   const isLong = text.length > octetsMax && text.split('\n').some((line) => line.length - 1 > octetsMax);
-  if ((!isLong && isAscii(text)) || field.name.length > NAME_CHARACTERS_MAX) return endedField(field);
+  if ((!isLong && isAscii(text)) || field.name.length > NAME_CHARACTERS_MAX) return terminatedField(field);
   const value = field.value
     .replace(/[\u0000-\u0008\u000a-\u001f\u007f\u0085\u2028\u2029]/g, ' ')
     .replace(/[ \t]+/g, (blanks) => blanks.slice(0, BLANKS_MAX)); // No line could hold them.
@@ -61,7 +61,7 @@ const isStructured = (key: string): boolean =>
 const hex = (text: string): string => encodeURIComponent(text.toWellFormed());
 
 /** A field that ended with its mail, or with LF alone, gets whole line ends; a CR alone becomes a space. */
-export function endedField(field: HeaderField): Uint8Array {
+export function terminatedField(field: HeaderField): Uint8Array {
   const text = latin1Text(field.raw);
   const whole = text.replace(/\r*\n/g, '\r\n').replace(/\r(?!\n)/g, ' ');
   if (whole === text && whole.endsWith('\r\n')) return field.raw;

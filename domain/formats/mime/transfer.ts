@@ -16,12 +16,12 @@ export function decodedBody(octets: Octets, entity: MimeEntity): Iterable<Uint8A
   return decoded(octets.chunks(entity.bodyStart, entity.end), octets, entity);
 }
 
-const FRONT_OCTETS = 256;
+const PREFIX_OCTETS = 256;
 
 /** The same for who reads only its first octets: a small piece comes first, so that no large one is decoded in vain. */
-export function decodedFront(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
+export function decodedPrefix(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
   function* body(): Generator<Uint8Array> {
-    const front = Math.min(entity.bodyStart + FRONT_OCTETS, entity.end);
+    const front = Math.min(entity.bodyStart + PREFIX_OCTETS, entity.end);
     yield* octets.chunks(entity.bodyStart, front);
     yield* octets.chunks(front, entity.end);
   }

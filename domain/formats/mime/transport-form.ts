@@ -10,7 +10,7 @@ import { endsWithCrlf, type Findings, inspect, lineEndsToCrlf } from './findings
 import type { Octets } from './octets.ts';
 import { contentFields, isContentField, messageFields } from './split-header.ts';
 import { asciiBytes, latin1Text } from './text.ts';
-import { endedField } from './tidy-field.ts';
+import { terminatedField } from './tidy-field.ts';
 import { entitiesOf, type MimeEntity } from './tree.ts';
 
 interface TransportForm {
@@ -98,7 +98,7 @@ function* rewritten(
   if (isLeaf || place !== entity) {
     const others = isMessage
       ? [messageFields(place)]
-      : place.header.fields.filter((field) => !isContentField(field)).map(endedField);
+      : place.header.fields.filter((field) => !isContentField(field)).map(terminatedField);
     yield* lineEndsToCrlf([...others, contentFields(entity, isLeaf ? 'base64' : null), asciiBytes('\r\n')]);
   } else yield* text(entity.start, entity.bodyStart);
   if (isLeaf) return yield* encodeBase64(octets.chunks(entity.bodyStart, entity.end));

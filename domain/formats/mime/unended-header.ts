@@ -5,7 +5,7 @@
  * program writes a field of that name, or when the field stood before already. Readers must then be given the empty
  * line, or some of them will show no text at all.
  */
-import { isKnownName, standsOnce } from './field-classes.ts';
+import { isKnownName, isSingleton } from './field-classes.ts';
 import type { Header, HeaderField } from './header.ts';
 import { latin1Text } from './text.ts';
 
@@ -33,7 +33,7 @@ export function endOfScriptFields(header: Header): number {
 function isText(fields: readonly HeaderField[], index: number): boolean {
   const { key, value } = fields[index]!;
   if (!isKnownName(key) || FORMS.get(key)?.test(value) === false) return true;
-  return standsOnce(key) && fields.findIndex((field) => field.key === key) < index;
+  return isSingleton(key) && fields.findIndex((field) => field.key === key) < index;
 }
 
 /**

@@ -8,7 +8,7 @@ const COMPRESSED = 0x75465a4c;
 const UNCOMPRESSED = 0x414c454d;
 const WINDOW_BYTES = 4096;
 /** §3.1.1.1.3: what the window begins with. */
-const FIRST_WORDS = Buffer.from(
+const INITIAL_DICTIONARY = Buffer.from(
   '{\\rtf1\\ansi\\mac\\deff0\\deftab720{\\fonttbl;}{\\f0\\fnil \\froman \\fswiss \\fmodern \\fscript \\fdecor MS Sans SerifSymbolArialTimes New RomanCourier{\\colortbl\\red0\\green0\\blue0\r\n\\par \\pard\\plain\\f0\\fs20\\b\\i\\u\\tab\\tx',
   'latin1',
 );
@@ -30,10 +30,10 @@ export function decompressRtf(octets: Buffer, bytesMax: number): Buffer {
 
 function expand(body: Buffer, rawBytes: number): Buffer {
   const window = Buffer.alloc(WINDOW_BYTES);
-  FIRST_WORDS.copy(window);
+  INITIAL_DICTIONARY.copy(window);
   const out = Buffer.alloc(rawBytes);
   let size = 0;
-  let at = FIRST_WORDS.length;
+  let at = INITIAL_DICTIONARY.length;
   const put = (octet: number): void => {
     window[at] = octet;
     at = (at + 1) % WINDOW_BYTES;

@@ -9,7 +9,7 @@ import { named } from './mapi-properties.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 
 /** As the header of the mail names them; addresses. */
-export interface MailPeople {
+export interface MailParticipants {
   readonly author: string;
   readonly to: readonly string[];
   readonly cc: readonly string[];
@@ -56,7 +56,7 @@ export const isCounterProposal = ({ properties }: OutlookMessage): boolean =>
 /** Null when not all is known that a calendar needs. */
 export function meetingOf(
   { messageClass, subject, text, properties }: OutlookMessage,
-  people: MailPeople,
+  people: MailParticipants,
 ): Meeting | null {
   const kind = KINDS.find(([pattern]) => pattern.test(messageClass));
   const start = properties.timeMs(PROPERTY.start);

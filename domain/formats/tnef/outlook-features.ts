@@ -4,7 +4,7 @@ import { cleanLine } from '#domain/formats/mime/subject.ts';
 import { ByteCursor, TnefError } from './byte-cursor.ts';
 import { decodeCodePage, WESTERN } from './code-page.ts';
 import { named } from './mapi-properties.ts';
-import { isCounterProposal, isMeeting, type MailPeople, meetingOf } from './meeting.ts';
+import { isCounterProposal, isMeeting, type MailParticipants, meetingOf } from './meeting.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 
 /** PSETID_Common, as stored. */
@@ -22,7 +22,7 @@ const ORDINARY =
   /^(?:IPM(?:\.(?:Note(?:\.(?:Rules|SMIME)\b.*)?|Post|Document(?:\..*)?|Microsoft Mail\.Note))?)?$/i;
 
 /** Phrases for the trace, also for the messages that are attached to this one. */
-export function outlookOnlyFeatures(message: OutlookMessage, people: MailPeople): string[] {
+export function outlookOnlyFeatures(message: OutlookMessage, people: MailParticipants): string[] {
   const { properties, messageClass, files } = message;
   const features: string[] = [];
   if (isMeeting(message)) {

@@ -12,7 +12,7 @@ import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts'
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { type MailPeople, meetingOf } from './meeting.ts';
+import { type MailParticipants, meetingOf } from './meeting.ts';
 import type { OutlookFile, OutlookMessage, OutlookPerson } from './outlook-message.ts';
 
 /** A whole entity; gives the same octets each time. */
@@ -36,7 +36,11 @@ export interface OutlookParts {
 
 const NO_FIELDS = new Uint8Array(0);
 
-export function partsOf(message: OutlookMessage, people: MailPeople, settings: PartSettings): OutlookParts {
+export function partsOf(
+  message: OutlookMessage,
+  people: MailParticipants,
+  settings: PartSettings,
+): OutlookParts {
   const { html, text, files, messageClass } = message;
   const sealed = /^IPM\.Note\.SMIME/i.test(messageClass) ? sealedPart(files) : null;
   const meeting = meetingOf(message, people);
@@ -109,7 +113,7 @@ const isShownIn = ({ contentId }: OutlookFile, page: string): boolean =>
 
 function filePart(
   file: OutlookFile,
-  people: MailPeople,
+  people: MailParticipants,
   settings: PartSettings,
   disposition: 'inline' | 'attachment',
 ): Part {
@@ -171,7 +175,12 @@ const PROPERTY = {
 } as const;
 
 /** A forwarded mail, with the header that Outlook knows of it. */
-function messagePart(message: OutlookMessage, name: string, outer: MailPeople, settings: PartSettings): Part {
+function messagePart(
+  message: OutlookMessage,
+  name: string,
+  outer: MailParticipants,
+  settings: PartSettings,
+): Part {
   const { properties, people } = message;
   const author = {
     name: properties.text(PROPERTY.authorName) || properties.text(PROPERTY.senderName),

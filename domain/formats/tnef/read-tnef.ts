@@ -211,11 +211,11 @@ function peopleIn(data: Buffer, codePage: number): OutlookPerson[] {
   const people: OutlookPerson[] = [];
   for (let i = 0; i < count; i += 1) {
     if (i >= PEOPLE_MAX) throw new TnefError(`it has more than ${PEOPLE_MAX} recipients`);
-    const one = new MapiProperties(codePage).read(from);
-    const type = (one.number(PROPERTY.recipientType) ?? 1) & 0xf;
-    const address = one.text(PROPERTY.smtpAddress) || one.text(PROPERTY.emailAddress);
+    const item = new MapiProperties(codePage).read(from);
+    const type = (item.number(PROPERTY.recipientType) ?? 1) & 0xf;
+    const address = item.text(PROPERTY.smtpAddress) || item.text(PROPERTY.emailAddress);
     people.push({
-      name: one.text(PROPERTY.displayName),
+      name: item.text(PROPERTY.displayName),
       address: address.includes('@') ? address : '',
       role: type === 2 ? 'cc' : type === 3 ? 'bcc' : 'to',
     });

@@ -4,7 +4,7 @@
  */
 import type { Buffer } from 'node:buffer';
 import { TnefError } from './byte-cursor.ts';
-import { type RtfLook, type RtfOrigin, RtfReader, type RtfWriter } from './rtf-reader.ts';
+import { type RtfOrigin, RtfReader, type RtfStyle, type RtfWriter } from './rtf-reader.ts';
 
 export interface RtfBody {
   readonly kind: 'html' | 'text';
@@ -83,18 +83,18 @@ class PageWriter implements RtfWriter {
   #hasRows = false;
   #isInLink = false;
 
-  text(text: string, look: RtfLook): void {
-    const { bold, italic, underline, struck, size, colour } = look;
+  text(text: string, format: RtfStyle): void {
+    const { bold, italic, underline, struck, size, colour } = format;
     const rgb = this.colours[colour];
     const style = [size > 0 ? `font-size:${size / 2}pt` : '', colour > 0 && rgb ? `color:${rgb}` : ''].filter(
-      (one) => one !== '',
+      (item) => item !== '',
     );
-    let made = escaped(text).replace(/ {2}/g, ' &nbsp;');
-    if (struck) made = `<s>${made}</s>`;
-    if (underline) made = `<u>${made}</u>`;
-    if (italic) made = `<i>${made}</i>`;
-    if (bold) made = `<b>${made}</b>`;
-    this.#line += style.length > 0 ? `<span style="${style.join(';')}">${made}</span>` : made;
+    let result = escaped(text).replace(/ {2}/g, ' &nbsp;');
+    if (struck) result = `<s>${result}</s>`;
+    if (underline) result = `<u>${result}</u>`;
+    if (italic) result = `<i>${result}</i>`;
+    if (bold) result = `<b>${result}</b>`;
+    this.#line += style.length > 0 ? `<span style="${style.join(';')}">${result}</span>` : result;
   }
 
   mark(word: string): void {

@@ -8,7 +8,7 @@ import { TnefError } from './byte-cursor.ts';
 import { decodeCodePage, WESTERN } from './code-page.ts';
 import { type RtfToken, rtfTokens } from './rtf-tokens.ts';
 
-export interface RtfLook {
+export interface RtfStyle {
   readonly bold: boolean;
   readonly italic: boolean;
   readonly underline: boolean;
@@ -29,12 +29,12 @@ interface State {
   substitute: number;
   /** What only RTF readers show (\htmlrtf). */
   forRtfOnly: boolean;
-  look: RtfLook;
+  look: RtfStyle;
 }
 
 export interface RtfWriter {
   /** `isMarkup`: HTML as its author wrote it, out of a tag. */
-  text(text: string, look: RtfLook, isMarkup: boolean): void;
+  text(text: string, style: RtfStyle, isMarkup: boolean): void;
   /** A word that ends something or stands for a character: par, line, tab, cell, row. */
   mark(word: string): void;
   /** The address of a link, before its text. */
@@ -42,7 +42,7 @@ export interface RtfWriter {
   endLink(): void;
 }
 
-const PLAIN: RtfLook = { bold: false, italic: false, underline: false, struck: false, size: 0, colour: 0 };
+const PLAIN: RtfStyle = { bold: false, italic: false, underline: false, struck: false, size: 0, colour: 0 };
 /** Word writes some tens. */
 const DEPTH_MAX = 1_000;
 
@@ -178,7 +178,7 @@ export class RtfReader {
   #takeFormat(word: string, parameter: number | null): void {
     const state = this.#now;
     const isOn = parameter !== 0;
-    const { look } = state;
+    const { look: style } = state;
     if (word === 'fromhtml') this.origin = 'html';
     else if (word === 'fromtext') this.origin = 'text';
     else if (word === 'ansicpg') this.#codePage = parameter ?? WESTERN;
@@ -190,13 +190,13 @@ export class RtfReader {
     else if (word === 'green') this.#rgb = [this.#rgb[0]!, parameter ?? 0, this.#rgb[2]!, 1];
     else if (word === 'blue') this.#rgb = [this.#rgb[0]!, this.#rgb[1]!, parameter ?? 0, 1];
     else if (word === 'plain') state.look = PLAIN;
-    else if (word === 'b') state.look = { ...look, bold: isOn };
-    else if (word === 'i') state.look = { ...look, italic: isOn };
-    else if (word === 'ul') state.look = { ...look, underline: isOn };
-    else if (word === 'ulnone') state.look = { ...look, underline: false };
-    else if (word === 'strike') state.look = { ...look, struck: isOn };
-    else if (word === 'fs') state.look = { ...look, size: parameter ?? 0 };
-    else if (word === 'cf') state.look = { ...look, colour: parameter ?? 0 };
+    else if (word === 'b') state.look = { ...style, bold: isOn };
+    else if (word === 'i') state.look = { ...style, italic: isOn };
+    else if (word === 'ul') state.look = { ...style, underline: isOn };
+    else if (word === 'ulnone') state.look = { ...style, underline: false };
+    else if (word === 'strike') state.look = { ...style, struck: isOn };
+    else if (word === 'fs') state.look = { ...style, size: parameter ?? 0 };
+    else if (word === 'cf') state.look = { ...style, colour: parameter ?? 0 };
     else if (CHARACTERS[word] !== undefined) this.#write(CHARACTERS[word]);
     else if (MARKS.has(word) && this.#isSeen()) this.#mark(word);
   }

@@ -28,14 +28,14 @@ export function textBefore(parent: MimeEntity, file: MimeEntity): MimeEntity | n
 const bare = (text: string): string =>
   text.replace(/<(?:https?:|mailto:|file:)[^>]*>|\[cid:[^\]]*\]/gi, '').replace(/[^\p{L}\p{N}]+/gu, '');
 
-export function saysTheSame(octets: Octets, text: MimeEntity, message: OutlookMessage): boolean {
+export function hasSameText(octets: Octets, text: MimeEntity, message: OutlookMessage): boolean {
   const texts = textsOf(octets, text).map(bare);
   const own = [bare(message.text), ...(message.html === null ? [] : [bare(withoutTags(message.html.text))])];
-  return own.every((one) => one === '') || own.some((one) => one !== '' && texts.includes(one));
+  return own.every((item) => item === '') || own.some((item) => item !== '' && texts.includes(item));
 }
 
-export const saysNothing = (octets: Octets, text: MimeEntity): boolean =>
-  text.contentType.value === 'text/plain' && textsOf(octets, text).every((one) => bare(one) === '');
+export const isBlankText = (octets: Octets, text: MimeEntity): boolean =>
+  text.contentType.value === 'text/plain' && textsOf(octets, text).every((item) => bare(item) === '');
 
 function textsOf(octets: Octets, entity: MimeEntity): string[] {
   if (entity.children.length > 0) return entity.children.flatMap((child) => textsOf(octets, child));

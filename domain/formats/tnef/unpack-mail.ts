@@ -21,12 +21,12 @@ import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { TnefError } from './byte-cursor.ts';
-import type { MailPeople } from './meeting.ts';
+import type { MailParticipants } from './meeting.ts';
 import { outlookOnlyFeatures, voteOf, votingOptions } from './outlook-features.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 import { alternative, mixed, type Part, type PartSettings, partsOf } from './outlook-parts.ts';
 import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
-import { saysNothing, saysTheSame, textBefore } from './same-text.ts';
+import { hasSameText, isBlankText, textBefore } from './same-text.ts';
 
 /** It is decoded in memory; twice the largest mail that most servers take. */
 const TNEF_OCTETS_MAX = 50_000_000;
@@ -64,7 +64,9 @@ export function isUnpackedBefore(root: MimeEntity): boolean {
 /** Whether Outlook could load something when it shows this `winmail.dat`. True when it cannot be read. */
 export function holdsRichText(octets: Octets, file: MimeEntity): boolean {
   const isRich = ({ html, notRead, files }: OutlookMessage): boolean =>
-    html !== null || notRead.length > 0 || files.some((one) => one.kind === 'message' && isRich(one.message));
+    html !== null ||
+    notRead.length > 0 ||
+    files.some((item) => item.kind === 'message' && isRich(item.message));
   try {
     return isRich(readFile(octets, file, newTnefBudget()));
   } catch (error) {
@@ -83,11 +85,11 @@ export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSet
   const budget = newTnefBudget();
   let hasUnread = false;
   for (const [i, place] of places.entries()) {
-    const made = i < FILES_MAX ? unpackPlace(octets, place, settings, budget) : TOO_MANY;
-    notes.push(made.note);
-    changes.push(...made.changes);
-    hasUnread ||= made.changes.length === 0;
-    if (made.kept) kept.push(made.kept);
+    const result = i < FILES_MAX ? unpackPlace(octets, place, settings, budget) : TOO_MANY;
+    notes.push(result.note);
+    changes.push(...result.changes);
+    hasUnread ||= result.changes.length === 0;
+    if (result.kept) kept.push(result.kept);
   }
   const outlookOnly = {
     votingOptions: kept.flatMap((message) => votingOptions(message) ?? []),
@@ -185,14 +187,14 @@ function placed(octets: Octets, place: Place, message: OutlookMessage, settings:
   const people = peopleOf(mail.header);
   const parts = partsOf(message, people, settings);
   const text = parent?.contentType.value === 'multipart/mixed' ? textBefore(parent, file) : null;
-  const isBlank = text !== null && saysNothing(octets, text);
+  const isBlank = text !== null && isBlankText(octets, text);
   if (parts.sealed !== null) {
     const others = parent?.children.filter((part) => part !== file && !(part === text && isBlank)) ?? [];
     const isAlone = parent === null || (parent === mail && others.length === 0);
     const change = isAlone ? wholeMail(mail, parts.sealed) : inPlace(parent, file, [parts.sealed], settings);
     return { changes: [change], note: 'winmail.dat held a signed or encrypted mail' };
   }
-  const isSame = text !== null && saysTheSame(octets, text, message);
+  const isSame = text !== null && hasSameText(octets, text, message);
   const isPlain = text?.contentType.value === 'text/plain';
   const notRead = new Set([...message.notRead, ...outlookOnlyFeatures(message, people)]);
   const isKept = notRead.size > 0;
@@ -262,8 +264,8 @@ function inPlace(
   }
   const boundary = parent.contentType.parameters.get('boundary')?.trimEnd() ?? '';
   if (parent.contentType.value !== 'multipart/mixed' || parts.length < 2) {
-    const one = mixed(parts, settings);
-    return { start, end, pieces: one ?? (() => [asciiBytes('Content-Type: text/plain\r\n\r\n')]) };
+    const item = mixed(parts, settings);
+    return { start, end, pieces: item ?? (() => [asciiBytes('Content-Type: text/plain\r\n\r\n')]) };
   }
   const pieces = function* (): Generator<Uint8Array> {
     for (const [i, part] of parts.entries()) {
@@ -274,7 +276,7 @@ function inPlace(
   return { start, end, pieces };
 }
 
-function peopleOf(header: Header): MailPeople {
+function peopleOf(header: Header): MailParticipants {
   const addresses = (name: string): string[] =>
     fieldsNamed(header, name).flatMap(({ value }) => {
       const list = parseAddressList(value);

@@ -20,7 +20,7 @@ const HINTS = [
   ['no-connection', /timed? ?out|timeout|ECONN|ENOTFOUND|EHOSTUNREACH|connect/i],
 ] as const;
 
-export type AnswerHint = (typeof HINTS)[number][0] | 'other';
+export type ReplyHint = (typeof HINTS)[number][0] | 'other';
 
-export const hintOf = (answer: string): AnswerHint =>
+export const hintOf = (answer: string): ReplyHint =>
   HINTS.find(([, pattern]) => pattern.test(answer))?.[0] ?? 'other';

@@ -20,7 +20,7 @@ export const block = (head: string, lines: readonly string[]): string[] => [
  * Asked by name, `Get-TransportRule` answers with all rules of the tenant when there is none of that name. `Get-OutboundConnector`
  * leaves out what rules send mail to, unless it is asked for these.
  */
-export function findIt({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): string[] {
+export function findObject({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): string[] {
   const scoped = kind === 'OutboundConnector' ? ' -IsTransportRuleScoped $true' : '';
   return [
     `$name = ${powerShellValue(name)}`,
@@ -29,11 +29,11 @@ export function findIt({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): s
 }
 
 /** Made when it is not there, brought up to date when it is. A rule at the `end` comes behind those that were made since. */
-export function setIt(object: ExchangeObject, place?: number | 'end'): string[] {
+export function setObject(object: ExchangeObject, place?: number | 'end'): string[] {
   const { kind, settings, waits } = object;
   const order: Settings = typeof place === 'number' ? { Priority: place } : {};
   return [
-    ...findIt(object),
+    ...findObject(object),
     ...assigned('$settings', splatted({ ...settings, ...order })),
     ...block('if ($found.Count -eq 0)', [
       ...block(`if ($PSCmdlet.ShouldProcess($name, 'New-${kind}'))`, [
@@ -46,16 +46,16 @@ export function setIt(object: ExchangeObject, place?: number | 'end'): string[] 
   ];
 }
 
-export function removeIt(object: Pick<ExchangeObject, 'kind' | 'name'>): string[] {
+export function removeObject(object: Pick<ExchangeObject, 'kind' | 'name'>): string[] {
   return [
-    ...findIt(object),
+    ...findObject(object),
     ...block(`if ($found.Count -eq 1 -and $PSCmdlet.ShouldProcess($name, 'Remove-${object.kind}'))`, [
       `Remove-${object.kind} -Identity $name -Confirm:$false -ErrorAction Stop`,
     ]),
   ];
 }
 
-export function switchIt(object: ExchangeObject, on: boolean): string[] {
+export function switchObject(object: ExchangeObject, on: boolean): string[] {
   const { kind } = object;
   const verb = on ? 'Enable' : 'Disable';
   const command =
@@ -63,7 +63,7 @@ export function switchIt(object: ExchangeObject, on: boolean): string[] {
       ? `${verb}-TransportRule -Identity $name -Confirm:$false -ErrorAction Stop`
       : `Set-${kind} -Identity $name -Enabled ${powerShellValue(on)} -ErrorAction Stop`;
   return [
-    ...findIt(object),
+    ...findObject(object),
     ...block(`if ($found.Count -eq 1 -and $PSCmdlet.ShouldProcess($name, '${verb}'))`, [command]),
   ];
 }
@@ -74,7 +74,7 @@ const assigned = (variable: string, [first = '', ...lines]: readonly string[]): 
 ];
 
 /** Nothing is changed in a tenant that was not meant. */
-export function rightTenant({ tenantId }: Pick<ExchangeSetup, 'tenantId'>): string[] {
+export function checkTenant({ tenantId }: Pick<ExchangeSetup, 'tenantId'>): string[] {
   return [
     `$tenant = ${powerShellValue(tenantId)}`,
     "$connections = @(Get-ConnectionInformation -ErrorAction Stop | Where-Object { $_.State -eq 'Connected' -and -not $_.IsEopSession })",
@@ -95,7 +95,7 @@ const arcSealers: readonly string[] = [
 
 /** `$note`: what our connector remembers behind these words; empty: nothing. */
 const noted = (connector: ExchangeObject, words: string): string[] => [
-  ...findIt(connector),
+  ...findObject(connector),
   `$words = ${powerShellValue(words)}`,
   "$note = ''",
   ...block('if ($found.Count -eq 1 -and ([string]$found[0].Comment).StartsWith($words))', [
@@ -133,8 +133,8 @@ export const trustSeals = (connector: ExchangeObject, domains: readonly string[]
   ),
 ];
 
-export const tnefOff = (connector: ExchangeObject): string[] => [
-  ...findIt(connector),
+export const disableTnef = (connector: ExchangeObject): string[] => [
+  ...findObject(connector),
   '$before = (Get-RemoteDomain -Identity Default -ErrorAction Stop).TNEFEnabled',
   ...block("if ($before -ne $false -and $PSCmdlet.ShouldProcess('Default', 'Set-RemoteDomain'))", [
     "$was = 'not set'",
@@ -144,7 +144,7 @@ export const tnefOff = (connector: ExchangeObject): string[] => [
   ]),
 ];
 
-export const tnefAsBefore = (connector: ExchangeObject): string[] => [
+export const restoreTnef = (connector: ExchangeObject): string[] => [
   ...noted(connector, TNEF_NOTE),
   ...block("if ($note -and $PSCmdlet.ShouldProcess('Default', 'Set-RemoteDomain'))", [
     '$before = $null',

@@ -6,12 +6,12 @@
  */
 import {
   block,
-  removeIt,
-  rightTenant,
-  setIt,
-  switchIt,
-  tnefAsBefore,
-  tnefOff,
+  checkTenant,
+  disableTnef,
+  removeObject,
+  restoreTnef,
+  setObject,
+  switchObject,
   trustSeals,
 } from './exchange-blocks.ts';
 import {
@@ -49,23 +49,23 @@ export function exchangeScript(setup: ExchangeSetup): string {
   const waiting = [...first, ...last, nobodyElse].filter(({ waits, wanted }) => waits && wanted);
   const unwanted = [...first, ...last, nobodyElse].filter(({ wanted }) => !wanted);
   const sections: readonly (readonly [string, readonly string[]])[] = [
-    ['Is this the right tenant?', [...rightTenant(setup), ...acceptedDomain(setup.certificateName)]],
-    ['The way to the gateway', setIt(toGateway)],
-    ['The way back', [...setIt(fromGateway), ...isEnabled]],
+    ['Is this the right tenant?', [...checkTenant(setup), ...acceptedDomain(setup.certificateName)]],
+    ['The way to the gateway', setObject(toGateway)],
+    ['The way back', [...setObject(fromGateway), ...isEnabled]],
     ['Results of the gateway that Exchange Online believes', trustSeals(fromGateway, setup.arcDomains)],
-    ['No winmail.dat', setup.choices.noTnef ? tnefOff(toGateway) : tnefAsBefore(toGateway)],
-    ['Refuses mail that goes around the gateway', nobodyElse.wanted ? setIt(nobodyElse) : []],
-    ['What was chosen before and is not now', unwanted.flatMap(removeIt)],
-    ['Rules before all others', first.filter(isWanted).flatMap((rule, place) => setIt(rule, place))],
+    ['No winmail.dat', setup.choices.noTnef ? disableTnef(toGateway) : restoreTnef(toGateway)],
+    ['Refuses mail that goes around the gateway', nobodyElse.wanted ? setObject(nobodyElse) : []],
+    ['What was chosen before and is not now', unwanted.flatMap(removeObject)],
+    ['Rules before all others', first.filter(isWanted).flatMap((rule, place) => setObject(rule, place))],
     [
       'Rules behind all others',
-      [...toTheEnd, ...last.filter(isWanted).flatMap((rule) => setIt(rule, 'end'))],
+      [...lastPriority, ...last.filter(isWanted).flatMap((rule) => setObject(rule, 'end'))],
     ],
     ['Rules of yours that end the processing before', rulesThatStop(setup)],
-    ['On and off', onAndOff(waiting)],
+    ['On and off', switchCommands(waiting)],
   ];
   const body = sections.flatMap(([title, lines]) => (lines.length > 0 ? ['', `# ${title}`, ...lines] : []));
-  return [...HEAD, ...body, '', ...lastWords(setup), ''].join('\r\n');
+  return [...HEAD, ...body, '', ...closingMessages(setup), ''].join('\r\n');
 }
 
 const isWanted = ({ wanted }: ExchangeObject): boolean => wanted;
@@ -85,7 +85,7 @@ const isEnabled = [
   ]),
 ];
 
-const toTheEnd = ['$end = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop).Count - 1'];
+const lastPriority = ['$end = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop).Count - 1'];
 
 /** Mail that such a rule ends would leave without protection. */
 const rulesThatStop = ({ name }: ExchangeSetup): string[] => [
@@ -96,23 +96,23 @@ const rulesThatStop = ({ name }: ExchangeSetup): string[] => [
   ]),
 ];
 
-function onAndOff(waiting: readonly ExchangeObject[]): string[] {
+function switchCommands(waiting: readonly ExchangeObject[]): string[] {
   return [
     ...block('if ($SwitchOn -and $SwitchOff)', ["throw 'Either -SwitchOn or -SwitchOff'"]),
     ...block('if ($SwitchOn)', [
       ...block('if ($back.Count -eq 0)', [
         "throw 'Not switched on: the connector for the way back is disabled, so that mail would be lost on its way.'",
       ]),
-      ...waiting.flatMap((one) => switchIt(one, true)),
+      ...waiting.flatMap((item) => switchObject(item, true)),
     ]),
     ...block(
       'if ($SwitchOff)',
-      waiting.toReversed().flatMap((one) => switchIt(one, false)),
+      waiting.toReversed().flatMap((item) => switchObject(item, false)),
     ),
   ];
 }
 
-const lastWords = (setup: ExchangeSetup): string[] =>
+const closingMessages = (setup: ExchangeSetup): string[] =>
   block('if (-not $WhatIfPreference)', [
     ...block('if ($SwitchOn)', ["Write-Output 'Switched on. Changed rules can take 30 minutes to count.'"]),
     ...block('elseif ($SwitchOff)', [

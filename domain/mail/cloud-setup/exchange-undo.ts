@@ -3,7 +3,7 @@
  *
  * In two steps, since mail can still be under way: first no more mail comes to the gateway, then, with `-Finish`, the way back goes.
  */
-import { block, removeIt, rightTenant, tnefAsBefore, trustSeals } from './exchange-blocks.ts';
+import { block, checkTenant, removeObject, restoreTnef, trustSeals } from './exchange-blocks.ts';
 import { connectorsOf, type ExchangeObject, type ExchangeSetup, rulesOf } from './exchange-setup.ts';
 
 const HEAD = [
@@ -32,11 +32,11 @@ export function exchangeUndoScript(setup: ExchangeSetup): string {
   const lines = [
     '',
     '# Is this the right tenant?',
-    ...rightTenant(setup),
+    ...checkTenant(setup),
     '',
     '# No more mail comes to the gateway',
-    ...rules.filter((rule) => !isForReturned(rule)).flatMap(removeIt),
-    ...removeIt(nobodyElse),
+    ...rules.filter((rule) => !isForReturned(rule)).flatMap(removeObject),
+    ...removeObject(nobodyElse),
     '',
     ...block('if (-not $Finish)', [
       ...block('if (-not $WhatIfPreference)', [
@@ -47,12 +47,12 @@ export function exchangeUndoScript(setup: ExchangeSetup): string {
     '',
     '# What was changed beside',
     ...trustSeals(fromGateway, []),
-    ...tnefAsBefore(toGateway),
+    ...restoreTnef(toGateway),
     '',
     '# The way back, and what cleaned the mail that came on it',
-    ...rules.filter(isForReturned).flatMap(removeIt),
-    ...removeIt(fromGateway),
-    ...removeIt(toGateway),
+    ...rules.filter(isForReturned).flatMap(removeObject),
+    ...removeObject(fromGateway),
+    ...removeObject(toGateway),
     '',
     ...block('if (-not $WhatIfPreference)', ["Write-Output 'All taken away.'"]),
     '',

@@ -13,7 +13,7 @@ export const MARKS = {
 /** `in/contoso`: into a mailbox of that server; `out/contoso`: by way of it to the world. */
 export type CloudPlace = `${'in' | 'out'}/${string}`;
 
-export interface CloudWays {
+export interface CloudRouting {
   /** Address → the server that has its mailbox. */
   readonly in: Readonly<Record<string, string>>;
   /** The server that sends the rest on to the world; null: the gateway does. */
@@ -21,7 +21,7 @@ export interface CloudWays {
 }
 
 /** Null: to none of them. */
-export function placeOf(address: string, ways: CloudWays): CloudPlace | null {
+export function placeOf(address: string, ways: CloudRouting): CloudPlace | null {
   const server = Object.hasOwn(ways.in, address) ? ways.in[address] : undefined;
   if (server !== undefined) return `in/${server}`;
   return ways.out === null ? null : `out/${ways.out}`;

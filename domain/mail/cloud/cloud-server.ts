@@ -5,7 +5,7 @@
  * gone through: such mail passes by the certificate alone, so that a wrong one would lose every bounce.
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
-import { type CLOUD_KINDS, type CloudSettings, cloudSettingsSchema, wayTo } from './cloud-settings.ts';
+import { type CLOUD_KINDS, type CloudSettings, cloudSettingsSchema, routeKey } from './cloud-settings.ts';
 
 export const cloudServerStream = (name: string): string => `cloud-server/${name}`;
 
@@ -169,7 +169,7 @@ function decide(
       return accept({ type: 'CloudTestPassed', test: command.test, at });
     case 'SwitchCloudReturn': {
       if (command.on === state.returns) return accept();
-      const problem = command.on ? whyNoReturn(state) : null;
+      const problem = command.on ? returnBlocker(state) : null;
       return problem ? refuse(problem) : accept({ type: 'CloudReturnSwitched', on: command.on, at });
     }
     case 'RemoveCloudServer':
@@ -186,13 +186,13 @@ function changed(
   if (!read.success || read.data.kind !== state.settings.kind) return refuse('malformed');
   const settings = read.data;
   if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
-  if (state.returns && wayTo(settings) !== wayTo(state.settings)) return refuse('in-use');
-  const problem = state.returns ? whyNoReturn({ ...state, settings }) : null;
+  if (state.returns && routeKey(settings) !== routeKey(state.settings)) return refuse('in-use');
+  const problem = state.returns ? returnBlocker({ ...state, settings }) : null;
   return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
 }
 
 /** Null: mail may be given back. */
-export function whyNoReturn({
+export function returnBlocker({
   settings: { kind, wayOut },
   certificate,
   passed,
@@ -218,8 +218,8 @@ function evolve(before: CloudServer, event: CloudServerEvent): CloudServer {
   if (event.type === 'CloudServerSet') {
     const settings = cloudSettingsSchema.parse(event.settings);
     if (before.status !== 'here') return { ...NOTHING, settings };
-    const isSameWay = wayTo(settings) === wayTo(before.settings);
-    return { ...before, settings, passed: isSameWay ? before.passed : {} };
+    const isSameRoute = routeKey(settings) === routeKey(before.settings);
+    return { ...before, settings, passed: isSameRoute ? before.passed : {} };
   }
   if (before.status !== 'here') return before;
   switch (event.type) {

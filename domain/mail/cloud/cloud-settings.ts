@@ -64,5 +64,5 @@ export const cloudSettingsSchema = z
 export type CloudSettings = z.infer<typeof cloudSettingsSchema>;
 
 /** Two of them with the same answers are the same way to the tenant. */
-export const wayTo = ({ kind, tenantId, host, relayHost, port }: CloudSettings): string =>
+export const routeKey = ({ kind, tenantId, host, relayHost, port }: CloudSettings): string =>
   JSON.stringify([kind, tenantId, host, relayHost, port]);

@@ -11,7 +11,7 @@ import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CloudPlace } from './cloud-routes.ts';
 
-const LASTS_MS = 10 * DAY_MS; // Twice what mail servers try.
+const VALID_MS = 10 * DAY_MS; // Twice what mail servers try.
 const MAC_CHARACTERS = 27; // 160 bits.
 
 /** HMAC under a key of the cluster. */
@@ -30,7 +30,7 @@ export async function isMark(
   mac: Mac,
 ): Promise<boolean> {
   const [, at = '', given] = /^v1\.([0-9a-z]{1,12})\.([\w-]+)$/.exec(mark ?? '') ?? [];
-  if (given === undefined || Math.abs(nowMs - Number.parseInt(at, 36)) > LASTS_MS) return false;
+  if (given === undefined || Math.abs(nowMs - Number.parseInt(at, 36)) > VALID_MS) return false;
   return given === (await macOf(place, header, at, mac));
 }
 
@@ -38,6 +38,6 @@ async function macOf(place: CloudPlace, header: Header, at: string, mac: Mac): P
   const from = parseFrom(header.fields);
   const author = from.ok ? addressKey(from.address.text) : '';
   const parts = ['cloud mark', place, at, firstValue(header, 'message-id') ?? '', author];
-  const made = await mac(Buffer.from(JSON.stringify(parts)));
-  return Buffer.from(made).toString('base64url').slice(0, MAC_CHARACTERS);
+  const result = await mac(Buffer.from(JSON.stringify(parts)));
+  return Buffer.from(result).toString('base64url').slice(0, MAC_CHARACTERS);
 }

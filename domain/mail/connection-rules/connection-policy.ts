@@ -7,9 +7,9 @@ import { accept, type Decider, type Decision, type Instant, refuse } from '#doma
 import type { ConnectionRule } from './connection-rule.ts';
 import type { ReceiveLimits } from './receive-limits.ts';
 
-export const DOOR_STREAM = 'door';
+export const CONNECTION_POLICY_STREAM = 'door';
 
-export type DoorCommand =
+export type ConnectionPolicyCommand =
   | {
       readonly type: 'SetConnectionRules';
       readonly rules: readonly ConnectionRule[];
@@ -19,40 +19,48 @@ export type DoorCommand =
     }
   | { readonly type: 'SetReceiveLimits'; readonly limits: ReceiveLimits; readonly at: Instant };
 
-export type DoorEvent =
+export type ConnectionPolicyEvent =
   | { readonly type: 'ConnectionRulesSet'; readonly rules: readonly ConnectionRule[]; readonly at: Instant }
   | { readonly type: 'ReceiveLimitsSet'; readonly limits: ReceiveLimits; readonly at: Instant };
 
-export interface Door {
+export interface ConnectionPolicy {
   readonly rules: readonly ConnectionRule[];
   readonly limits: ReceiveLimits;
   /** Grows with every change of the rules. */
   readonly version: number;
 }
 
-export const doorDecider: Decider<DoorCommand, DoorEvent, Door, 'list-changed'> = {
+export const connectionPolicyDecider: Decider<
+  ConnectionPolicyCommand,
+  ConnectionPolicyEvent,
+  ConnectionPolicy,
+  'list-changed'
+> = {
   zero: { rules: [], limits: {}, version: 0 },
   decide,
   evolve,
   schemas: { ConnectionRulesSet: 1, ReceiveLimitsSet: 1 },
 };
 
-function decide(command: DoorCommand, door: Door): Decision<DoorEvent, 'list-changed'> {
+function decide(
+  command: ConnectionPolicyCommand,
+  policy: ConnectionPolicy,
+): Decision<ConnectionPolicyEvent, 'list-changed'> {
   if (command.type === 'SetReceiveLimits') {
     const { limits, at } = command;
-    return isSame(limits, door.limits) ? accept() : accept({ type: 'ReceiveLimitsSet', limits, at });
+    return isSame(limits, policy.limits) ? accept() : accept({ type: 'ReceiveLimitsSet', limits, at });
   }
   const { rules, version, at } = command;
-  if (isSame(rules, door.rules)) return accept();
-  return version === door.version
+  if (isSame(rules, policy.rules)) return accept();
+  return version === policy.version
     ? accept({ type: 'ConnectionRulesSet', rules, at })
     : refuse('list-changed');
 }
 
-function evolve(door: Door, event: DoorEvent): Door {
+function evolve(policy: ConnectionPolicy, event: ConnectionPolicyEvent): ConnectionPolicy {
   return event.type === 'ReceiveLimitsSet'
-    ? { ...door, limits: event.limits }
-    : { ...door, rules: event.rules, version: door.version + 1 };
+    ? { ...policy, limits: event.limits }
+    : { ...policy, rules: event.rules, version: policy.version + 1 };
 }
 
 /** Order of names does not count: events come back from the log sorted. */

@@ -14,7 +14,7 @@ const ENTRIES_MAX = 1000;
 const RULES_CHARS_MAX = 900_000; // An event of the log has at most 1 MiB.
 
 /** Commands and extensions that a client can do without. */
-export const DISPENSABLE = [
+export const OPTIONAL_FEATURES = [
   'AUTH',
   'STARTTLS',
   'VRFY',
@@ -33,7 +33,7 @@ export const DISPENSABLE = [
   'LIMITS',
   'ENHANCEDSTATUSCODES',
 ] as const;
-export type Dispensable = (typeof DISPENSABLE)[number];
+export type OptionalFeature = (typeof OPTIONAL_FEATURES)[number];
 
 const text = z.string().trim().min(1).max(1000);
 /** One may stand without a list around it. */
@@ -70,7 +70,7 @@ const ruleSchema = z.strictObject({
   /** `later`: refused for now. Absent: it may connect. */
   connect: z.enum(['refuse', 'later']).optional(),
   /** Neither offered nor taken. */
-  without: listOf(z.preprocess(word, z.enum(DISPENSABLE))).optional(),
+  without: listOf(z.preprocess(word, z.enum(OPTIONAL_FEATURES))).optional(),
   /** The connection must be encrypted before a mail begins. */
   tls: z.literal('required').optional(),
   senders: addresses.optional(),
@@ -134,7 +134,7 @@ export function readConnectionRules(
 }
 
 /** `<>` stands for reports, which have no sender. */
-export const REPORTS = '<>';
+export const NULL_SENDER = '<>';
 
 function patternProblems({ senders = {}, recipients = {}, received = {} }: ConnectionRule): RuleProblem[] {
   const lists = [
@@ -143,14 +143,14 @@ function patternProblems({ senders = {}, recipients = {}, received = {} }: Conne
     ['recipients.allowed', recipients.allowed],
     ['recipients.refused', recipients.refused],
   ] as const;
-  const told = (path: string, messages: readonly string[]): RuleProblem[] =>
+  const problemsAt = (path: string, messages: readonly string[]): RuleProblem[] =>
     messages.map((message) => ({ path, message }));
   return [
     ...lists.flatMap(([path, patterns = []]) => {
-      const written = path.startsWith('senders') ? patterns.filter((one) => one !== REPORTS) : patterns;
-      return written.length === 0 ? [] : told(path, addressPatternProblems(written));
+      const written = path.startsWith('senders') ? patterns.filter((item) => item !== NULL_SENDER) : patterns;
+      return written.length === 0 ? [] : problemsAt(path, addressPatternProblems(written));
     }),
-    ...told('received.forbidden', regExpProblems(received.forbidden ?? [])),
+    ...problemsAt('received.forbidden', regExpProblems(received.forbidden ?? [])),
   ];
 }
 

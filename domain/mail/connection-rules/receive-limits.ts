@@ -9,7 +9,7 @@ const SESSION_LOGS = ['none', 'sessions', 'commands'] as const;
 const SIZE_BYTES_MAX = 2 * 1024 ** 3;
 
 /** `later`: refused for now, in case a record is only missing for a while. */
-const followsSchema = z.enum(['off', 'later', 'refuse']);
+const actionSchema = z.enum(['off', 'later', 'refuse']);
 
 /**
  * What DNS is asked about a client and its mail, and what follows when the answer is no.
@@ -18,13 +18,13 @@ const followsSchema = z.enum(['off', 'later', 'refuse']);
  */
 export const dnsChecksSchema = z.strictObject({
   /** The client's address has a name that leads back to it. */
-  peerName: followsSchema.optional(),
+  peerName: actionSchema.optional(),
   /** The name that the client gives with EHLO exists. */
-  heloName: followsSchema.optional(),
+  heloName: actionSchema.optional(),
   /** The sender's domain can receive mail, so that an answer or a report gets there. */
-  senderDomain: followsSchema.optional(),
+  senderDomain: actionSchema.optional(),
   /** The domain of a recipient elsewhere can receive mail. */
-  recipientDomain: followsSchema.optional(),
+  recipientDomain: actionSchema.optional(),
 });
 
 export type DnsChecks = z.infer<typeof dnsChecksSchema>;
@@ -51,9 +51,9 @@ export type ReceiveLimits = z.infer<typeof receiveLimitsSchema>;
 
 /** Those of a rule win over those for all; `off` there switches one off. */
 export function checksOf(rule: DnsChecks = {}, all: DnsChecks = {}): [DnsCheck, 'later' | 'refuse'][] {
-  const follows = { ...all, ...rule };
-  return (Object.keys(follows) as DnsCheck[]).flatMap((check) => {
-    const then = follows[check];
+  const actions = { ...all, ...rule };
+  return (Object.keys(actions) as DnsCheck[]).flatMap((check) => {
+    const then = actions[check];
     return then === undefined || then === 'off' ? [] : [[check, then]];
   });
 }

@@ -191,7 +191,7 @@ const isSame = (a: DeviceCertificate, b: DeviceCertificate): boolean =>
     ? b.by === 'fingerprint' && a.sha256 === b.sha256
     : b.by === 'name' && a.name === b.name && a.authority === b.authority;
 const has = ({ certificates }: KnownDevice, certificate: DeviceCertificate): boolean =>
-  certificates.some((one) => isSame(one, certificate));
+  certificates.some((item) => isSame(item, certificate));
 
 function evolve(before: Device, event: DeviceEvent): Device {
   if (event.type === 'DeviceRemoved') return { status: 'removed' };
@@ -215,7 +215,7 @@ function evolve(before: Device, event: DeviceEvent): Device {
     case 'DeviceCertificateDistrusted':
       return {
         ...before,
-        certificates: before.certificates.filter((one) => !isSame(one, event.certificate)),
+        certificates: before.certificates.filter((item) => !isSame(item, event.certificate)),
       };
     case 'DeviceSwitched':
       return { ...before, isOn: event.on };

@@ -74,7 +74,7 @@ function decide(command: DkimCommand, all: DomainDkim): Decision<DkimEvent, Dkim
       : accept();
   }
   const { name } = command;
-  const known = all.find((one) => one.name === name);
+  const known = all.find((item) => item.name === name);
   if (command.type === 'MakeDkimKeys') {
     const keys = command.keys.map(({ algorithm, selector, keyId, publicKey }) => ({
       algorithm,
@@ -85,7 +85,7 @@ function decide(command: DkimCommand, all: DomainDkim): Decision<DkimEvent, Dkim
     if (keys.length === 0 || !keys.every(({ selector }) => SELECTOR.test(selector)))
       return refuse('malformed');
     // Never twice: what was signed by the one must not be judged by the other (RFC 6376 §3.1).
-    const used = new Set(all.flatMap((one) => one.keys.map(({ selector }) => selector)));
+    const used = new Set(all.flatMap((item) => item.keys.map(({ selector }) => selector)));
     if (known || keys.some(({ selector }) => used.has(selector))) return refuse('already-known');
     if (all.some(({ status }) => status === 'new')) return refuse('others-wait');
     return accept({ type: 'DkimKeysMade', name, keys, at });
@@ -100,18 +100,18 @@ function decide(command: DkimCommand, all: DomainDkim): Decision<DkimEvent, Dkim
 
 function evolve(all: DomainDkim, event: DkimEvent): DomainDkim {
   const { at } = event;
-  const former = (one: DkimKeys): DkimKeys =>
-    one.status === 'signing' ? { ...one, status: 'former', since: at } : one;
+  const former = (item: DkimKeys): DkimKeys =>
+    item.status === 'signing' ? { ...item, status: 'former', since: at } : item;
   switch (event.type) {
     case 'DkimKeysMade':
       return [...all, { name: event.name, keys: event.keys, status: 'new', since: at }];
     case 'DkimSigningBegun':
-      return all.map((one) =>
-        one.name === event.name ? { ...one, status: 'signing', since: at } : former(one),
+      return all.map((item) =>
+        item.name === event.name ? { ...item, status: 'signing', since: at } : former(item),
       );
     case 'DkimSigningStopped':
       return all.map(former);
     case 'DkimKeysRevoked':
-      return all.map((one) => (one.name === event.name ? { ...one, status: 'revoked', since: at } : one));
+      return all.map((item) => (item.name === event.name ? { ...item, status: 'revoked', since: at } : item));
   }
 }

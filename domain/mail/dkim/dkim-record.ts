@@ -28,7 +28,7 @@ export const zoneText = (record: string): string =>
 export type PublishedKey = 'ours' | 'revoked' | 'another' | 'missing' | 'several';
 
 /** `texts`: of all TXT records at the name of the key. */
-export function judgeRecord(
+export function checkRecord(
   texts: readonly string[],
   key: Pick<DkimKey, 'algorithm' | 'publicKey'>,
 ): PublishedKey {

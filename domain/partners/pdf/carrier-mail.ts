@@ -11,7 +11,7 @@ import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
@@ -65,7 +65,7 @@ export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
   const fields = facts.header.fields
     .filter((field) => outside.has(field.key) && field.key !== 'subject' && !field.key.startsWith('content-'))
     .filter((field) => !people.includes(field.key))
-    .map(endedField);
+    .map(terminatedField);
   const general = facts.ownCopyFor === null ? 'subject' : 'copySubject';
   const subject = facts.subject ?? t(`pdfCarrier.${general}`, { sender: facts.sender });
   const outer = Buffer.concat([

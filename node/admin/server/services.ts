@@ -89,7 +89,7 @@ import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { clusterClient } from '#node/cluster/administration/client.ts';
 import type { othersClient } from '#node/cluster/peer/others-client.ts';
 import { installerAt } from '#node/host/upgrade/installer.ts';
-import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { validateClient } from '#node/pki/revocation/client.ts';
@@ -143,7 +143,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const { settings, ledger, keys, models, nowMs, fetch, validate, askTraces, queue } = deps;
   const judge = certificateValidator(models, validate, nowMs);
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
-  const people = askedPeople({ models, fetch, keys, nowMs });
+  const people = createDirectoryCache({ models, fetch, keys, nowMs });
   const trials = dryRuns(dryRunLookups(deps, judge, people), settings.hostname, nowMs);
   const trace = clusterTraces(askTraces);
   const applier = settingsApplier(deps);

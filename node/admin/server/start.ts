@@ -21,7 +21,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { clusterClient } from '#node/cluster/administration/client.ts';
 import { othersClient } from '#node/cluster/peer/others-client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
-import { heldLooksClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
+import { quarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { publicKeys } from '#node/partners/key-server/backend/public-keys.ts';
 import { publishedAuthorities } from '#node/partners/key-server/backend/published-authorities.ts';
 import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
@@ -78,7 +78,7 @@ export const start: StartProcess = async (context) => {
   );
   const gateways = shutdown.add(otherGateways(cluster));
   const askTraces = gatewayQuerier(held, others, gateways);
-  const looks = shutdown.add(heldLooksClient(layout));
+  const looks = shutdown.add(quarantineClient(layout));
   const waiting = localQueue({ ...deps, journal, looks, traces: held });
   const queue = clusterQueue(waiting, gateways, others.waiting);
   const mailDeps = { ...deps, gateways, others, nowMs };

@@ -13,9 +13,9 @@ import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import { readsFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-export const TRY_OUT_DOMAIN = 'example.org';
+export const DEMO_DOMAIN = 'example.org';
 
-export async function ensureFoundations(
+export async function ensureInitialState(
   ledger: LedgerPort,
   authority: CertificateAuthority,
   settings: Settings,
@@ -36,13 +36,13 @@ export async function ensureFoundations(
     await execute(ledger, ruleBookDecider, RULE_BOOK_STREAM, publish, meta('publish'));
   }
   if (!settings.tryOut) return;
-  const stream = mailDomainStream(TRY_OUT_DOMAIN);
+  const stream = mailDomainStream(DEMO_DOMAIN);
   if ((await ledger.readStream(stream)).length > 0) return;
   const domainSettings = {
     enrolAtFirstNeed: true,
     certificatesPerPerson: 'two' as const,
     language: 'en' as const,
   };
-  const add = { type: 'AddMailDomain' as const, domain: TRY_OUT_DOMAIN, settings: domainSettings, at: atMs };
+  const add = { type: 'AddMailDomain' as const, domain: DEMO_DOMAIN, settings: domainSettings, at: atMs };
   await execute(ledger, mailDomainDecider, stream, add, meta('domain'));
 }

@@ -44,7 +44,7 @@ export interface DemoPartner {
 
 export async function demoPartner(layout: Layout, atMs: number): Promise<DemoPartner> {
   mkdirSync(layout.mailbox, { recursive: true, mode: FOLDER_MODE });
-  if (!isGood(demoCertificateFile(layout), atMs)) await makePartner(layout, atMs);
+  if (!isCurrent(demoCertificateFile(layout), atMs)) await makePartner(layout, atMs);
   const openPgp = await readOpenPgpSecret(readFileSync(openPgpSecretFile(layout)));
   return {
     smime: {
@@ -58,7 +58,7 @@ export async function demoPartner(layout: Layout, atMs: number): Promise<DemoPar
 const smimeSecretFile = (layout: Layout): string => join(layout.mailbox, 'smime-private.pem');
 const openPgpSecretFile = (layout: Layout): string => join(layout.mailbox, 'openpgp-private.pgp');
 
-function isGood(file: string, atMs: number): boolean {
+function isCurrent(file: string, atMs: number): boolean {
   return existsSync(file) && readCertificate(readFileSync(file)).notAfterMs > atMs + RENEW_BEFORE_MS;
 }
 

@@ -7,10 +7,10 @@ import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { protectionOf } from '#domain/mail/protection-kind.ts';
 
-const MAILS_MAX = 200; // A screenful of pages; a try-out is looked at, not archived.
+const MESSAGES_MAX = 200; // A screenful of pages; a try-out is looked at, not archived.
 const BYTES_MAX = 256 * 1024 * 1024; // A few of the largest mails may lie here beside the small ones.
 
-export interface KeptMail {
+export interface StoredMessage {
   readonly id: string;
   readonly atMs: number;
   /** MAIL FROM; null for the null reverse-path. */
@@ -29,16 +29,16 @@ export interface KeptMail {
   readonly sizeBytes: number;
 }
 
-export interface KeptMails {
+export interface MessageStore {
   add(mail: { atMs: number; sender: string | null; recipients: readonly string[]; raw: Buffer }): void;
   /** Newest first. */
-  list(): readonly KeptMail[];
+  list(): readonly StoredMessage[];
   raw(id: string): Buffer | null;
   clear(): void;
 }
 
-export function keptMails(): KeptMails {
-  const mails: (KeptMail & { readonly raw: Buffer })[] = [];
+export function createMessageStore(): MessageStore {
+  const mails: (StoredMessage & { readonly raw: Buffer })[] = [];
   let heldBytes = 0;
 
   function dropOldest(): void {
@@ -47,9 +47,9 @@ export function keptMails(): KeptMails {
 
   return {
     add({ raw, ...envelope }) {
-      mails.push({ id: randomUUID(), ...envelope, ...looksOf(raw), sizeBytes: raw.length, raw });
+      mails.push({ id: randomUUID(), ...envelope, ...summarise(raw), sizeBytes: raw.length, raw });
       heldBytes += raw.length;
-      while (mails.length > MAILS_MAX || (heldBytes > BYTES_MAX && mails.length > 1)) dropOldest();
+      while (mails.length > MESSAGES_MAX || (heldBytes > BYTES_MAX && mails.length > 1)) dropOldest();
     },
     list: () => mails.map(({ raw: _raw, ...mail }) => mail).reverse(),
     raw: (id) => mails.find((mail) => mail.id === id)?.raw ?? null,
@@ -60,7 +60,7 @@ export function keptMails(): KeptMails {
 }
 
 /** Read once, when it comes: the page asks for the list again and again. */
-function looksOf(raw: Buffer): Pick<KeptMail, 'subject' | 'protection'> {
+function summarise(raw: Buffer): Pick<StoredMessage, 'subject' | 'protection'> {
   const parsed = parseMime(octetsOf(raw));
   if (parsed.kind === 'failed') return { subject: '', protection: 'clear' };
   const entity = parsed.mail;
@@ -70,7 +70,7 @@ function looksOf(raw: Buffer): Pick<KeptMail, 'subject' | 'protection'> {
   };
 }
 
-function protectionSeen(raw: Buffer, entity: MimeEntity): KeptMail['protection'] {
+function protectionSeen(raw: Buffer, entity: MimeEntity): StoredMessage['protection'] {
   const found = protectionOf(octetsOf(raw), entity);
   if (found?.kind === 'encrypted') return `${found.technology}-encrypted`;
   const status = firstValue(entity.header, 'x-sealgate-status') ?? '';

@@ -20,7 +20,7 @@ import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
-import { entityOf, type OpeningMail } from '#node/mail/protect/pipeline/content/content.ts';
+import { entityOf, type MailContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { Ask, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { senderOf } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
 import { newBudget, openLayers } from '#node/mail/protect/pipeline/decrypt/unwrap-layers.ts';
@@ -79,7 +79,7 @@ export async function readAsPartner(
     recipient: keysFor(partner, request.recipients),
     ports: {
       settings: { layout: { scratch: join(layout.mailbox, 'scratch') } },
-      ask: partnersAnswers(request.known, certificates),
+      ask: partnerResponder(request.known, certificates),
       keys: partnerPort(partner),
     },
     from: from.ok ? from.address.text : null,
@@ -149,26 +149,26 @@ function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[])
 }
 
 /** The partner's own judgement of signers; `seen` collects the certificates of the mail. */
-function partnersAnswers({ authorities, openPgpKeys }: KnownToPartner, seen: Uint8Array[]): Ask {
-  const ask = async (question: string, params: unknown): Promise<unknown> => {
-    if (question === 'signer') {
+function partnerResponder({ authorities, openPgpKeys }: KnownToPartner, seen: Uint8Array[]): Ask {
+  const ask = async (request: string, params: unknown): Promise<unknown> => {
+    if (request === 'signer') {
       const signer = params as SignerQuery;
       seen.push(signer.certificate, ...signer.others);
-      return judgeSigner(signer, authorities);
+      return validateSigner(signer, authorities);
     }
-    if (question === 'announced') return null; // The demonstration partner remembers nothing.
-    if (question !== 'openPgpSigners') throw new Error(`no answer to ${question}`);
+    if (request === 'announced') return null; // The demonstration partner remembers nothing.
+    if (request !== 'openPgpSigners') throw new Error(`no answer to ${request}`);
     const keys = openPgpKeys.map((publicKey) => ({ publicKey, fingerprint: '', trusted: true }));
     return { keys } satisfies OpenPgpSigners;
   };
   return ask as Ask;
 }
 
-function judgeSigner(question: SignerQuery, authorities: readonly Uint8Array[]): SignerResult {
-  const leaf = readCertificate(question.certificate);
+function validateSigner(request: SignerQuery, authorities: readonly Uint8Array[]): SignerResult {
+  const leaf = readCertificate(request.certificate);
   const result = findPath(leaf, {
     usage: 'sign',
-    atMs: question.atMs,
+    atMs: request.atMs,
     anchors: new CertificatePool(authorities.map((der) => readCertificate(der))),
     intermediates: new CertificatePool(),
   });
@@ -185,9 +185,9 @@ function judgeSigner(question: SignerQuery, authorities: readonly Uint8Array[]):
   };
 }
 
-const subjectOf = ({ entity }: OpeningMail): string | null => firstValue(entity.header, 'subject');
+const subjectOf = ({ entity }: MailContent): string | null => firstValue(entity.header, 'subject');
 
-function textOf({ octets, entity }: OpeningMail): string {
+function textOf({ octets, entity }: MailContent): string {
   for (const part of entitiesOf(entity)) {
     if (part.contentType.value !== 'text/plain' || part.children.length > 0) continue;
     const bytes = gather(decodedBody(octets, part));

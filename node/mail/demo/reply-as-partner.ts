@@ -32,18 +32,18 @@ const TEXT =
   'Hello,\n\nmany thanks, it came safely, and I could read it.\nThis answer is signed and encrypted, too.\n\nBob\n';
 const NO_FIELDS = new Uint8Array(0);
 
-interface Answer {
+interface Reply {
   readonly raw: Uint8Array;
   readonly from: string;
   readonly to: string;
 }
 
-export async function answerAsPartner(
+export async function replyAsPartner(
   layout: Layout,
   partner: DemoPartner,
   sender: string | null,
   request: MailToRead,
-): Promise<Answer> {
+): Promise<Reply> {
   const { reading, certificates } = await readAsPartner(layout, partner, request);
   if (sender === null) throw notAnswerable('It has no sender to answer to.');
   const from = [DEMO_PARTNER, DEMO_PARTNER_PGP].find((address) => request.recipients.includes(address));
@@ -51,8 +51,8 @@ export async function answerAsPartner(
   const outer = outerFields(from, sender, reading.subject, request.atMs);
   const raw =
     from === DEMO_PARTNER
-      ? await answerSmime(partner, outer, certificateOf(sender, certificates), request.atMs)
-      : await answerOpenPgp(partner, outer, request.known.openPgpKeys, request.atMs);
+      ? await replySmime(partner, outer, certificateOf(sender, certificates), request.atMs)
+      : await replyOpenPgp(partner, outer, request.known.openPgpKeys, request.atMs);
   return { raw, from, to: sender };
 }
 
@@ -79,13 +79,13 @@ function textEntity(): Uint8Array {
 function certificateOf(sender: string, certificates: readonly Uint8Array[]): X509Certificate {
   const fitting = certificates
     .map((der) => readCertificate(der))
-    .filter((one) => bindsAddress(one, sender) && allowsMailUsage(one, 'encrypt'))
+    .filter((item) => bindsAddress(item, sender) && allowsMailUsage(item, 'encrypt'))
     .sort((a, b) => b.notBeforeMs - a.notBeforeMs);
   if (!fitting[0]) throw notAnswerable('No certificate of the sender came with it: it was not signed.');
   return fitting[0];
 }
 
-async function answerSmime(
+async function replySmime(
   partner: DemoPartner,
   outer: Uint8Array,
   recipient: X509Certificate,
@@ -115,7 +115,7 @@ async function answerSmime(
   return gather(pkcs7Mime(outer, 'enveloped-data', enveloped.chunks()));
 }
 
-async function answerOpenPgp(
+async function replyOpenPgp(
   partner: DemoPartner,
   outer: Uint8Array,
   keys: readonly Uint8Array[],

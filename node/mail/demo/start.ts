@@ -13,9 +13,9 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { type DemoPartner, demoPartner } from './demo-partner.ts';
-import { type KeptMail, type KeptMails, keptMails } from './message-store.ts';
+import { createMessageStore, type MessageStore, type StoredMessage } from './message-store.ts';
 import { type KnownToPartner, type MailToRead, readAsPartner } from './read-as-partner.ts';
-import { answerAsPartner } from './reply-as-partner.ts';
+import { replyAsPartner } from './reply-as-partner.ts';
 
 const LOOPBACK = '127.0.0.1';
 const SIZE_BYTES_MAX = 150 * 1024 * 1024; // The largest mail that the gateway takes, grown by base64 and signatures.
@@ -23,7 +23,7 @@ const CLOSE_WAIT_MS = 1000;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const partner = await demoPartner(layout, Date.now());
-  const mails = keptMails();
+  const mails = createMessageStore();
   const sink = new SMTPServer({
     name: 'mailbox.localhost',
     banner: 'try-out mailbox',
@@ -49,7 +49,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   sink.listen(settings.mailboxPort, LOOPBACK);
   await once(sink.server, 'listening');
   const service = await ipcServer(layout.mailboxSocket, {
-    calls: callsOver(mails, layout, partner),
+    calls: createCalls(mails, layout, partner),
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
   });
   log.info({ port: settings.mailboxPort }, 'try-out mailbox');
@@ -61,28 +61,28 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   };
 };
 
-function callsOver(mails: KeptMails, layout: Layout, partner: DemoPartner) {
-  const find = (id: string): { mail: KeptMail; raw: Buffer } => {
-    const mail = mails.list().find((one) => one.id === id);
+function createCalls(mails: MessageStore, layout: Layout, partner: DemoPartner) {
+  const find = (id: string): { mail: StoredMessage; raw: Buffer } => {
+    const mail = mails.list().find((item) => item.id === id);
     const raw = mails.raw(id);
     if (!mail || raw === null) throw Object.assign(new Error(`no mail ${id}`), { code: 'no-such-mail' });
     return { mail, raw };
   };
-  const toRead = ({ id, known }: Question): MailToRead => {
+  const toRead = ({ id, known }: MessageRequest): MailToRead => {
     const { mail, raw } = find(id);
     return { raw, recipients: mail.recipients, known, atMs: Date.now() };
   };
   return {
     list: () => mails.list(),
     get: ({ id }: { id: string }) => ({ raw: find(id).raw }),
-    open: async (question: Question) => (await readAsPartner(layout, partner, toRead(question))).reading,
-    answer: (question: Question) =>
-      answerAsPartner(layout, partner, find(question.id).mail.sender, toRead(question)),
+    open: async (request: MessageRequest) => (await readAsPartner(layout, partner, toRead(request))).reading,
+    answer: (request: MessageRequest) =>
+      replyAsPartner(layout, partner, find(request.id).mail.sender, toRead(request)),
     clear: () => mails.clear(),
   };
 }
 
-interface Question {
+interface MessageRequest {
   readonly id: string;
   readonly known: KnownToPartner;
 }

@@ -15,10 +15,10 @@ import {
 import { mayConnect } from '#node/platform/fetch/address-guard.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 
-const CHECK_MS = 8_000; // For all questions of one mail together.
-const QUESTION_MS = 5_000;
+const TOTAL_TIMEOUT_MS = 8_000; // For all questions of one mail together.
+const QUERY_TIMEOUT_MS = 5_000;
 /** SPF alone has ten (RFC 7208 §4.6.4) with what they lead to; a stranger chooses how many signatures there are. */
-const QUESTIONS_MAX = 80;
+const QUERIES_MAX = 80;
 const LINE_MAX = 900;
 
 type Ports = Pick<FetchPort, 'dnsRecords'>;
@@ -28,7 +28,7 @@ export async function checkMail(
   hostname: string,
   fetch: Ports,
 ): Promise<CheckedMail> {
-  const dns = questions(fetch);
+  const dns = dnsBudget(fetch);
   const { peerAddress, helo } = header.session;
   const { sender } = header.envelope;
   try {
@@ -89,30 +89,30 @@ function resultsText(hostname: string, parts: readonly string[]): string {
 
 const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, '');
 
-interface Questions {
+interface DnsBudget {
   resolve(name: string, type: string): Promise<unknown>;
   /** At least one question has no answer. */
   isSilent(): boolean;
 }
 
-function questions(fetch: Ports): Questions {
-  const endsAt = performance.now() + CHECK_MS;
-  let asked = 0;
-  let silent = false;
+function dnsBudget(fetch: Ports): DnsBudget {
+  const endsAt = performance.now() + TOTAL_TIMEOUT_MS;
+  let queries = 0;
+  let hasFailed = false;
   return {
-    isSilent: () => silent,
+    isSilent: () => hasFailed,
     async resolve(name, type = 'A') {
-      const left = Math.round(Math.min(QUESTION_MS, endsAt - performance.now()));
-      asked += 1;
-      if (left <= 0 || asked > QUESTIONS_MAX) {
-        silent = true;
+      const left = Math.round(Math.min(QUERY_TIMEOUT_MS, endsAt - performance.now()));
+      queries += 1;
+      if (left <= 0 || queries > QUERIES_MAX) {
+        hasFailed = true;
         throw dnsError('ETIMEOUT', 'no time is left');
       }
-      const end = await fetch.dnsRecords({ name, type: type as RecordType, timeoutMs: left });
-      if (end.kind === 'ok') return end.records;
-      if (end.kind === 'none') throw dnsError(end.code, 'no such record');
-      silent = true;
-      throw dnsError('ETIMEOUT', end.detail);
+      const result = await fetch.dnsRecords({ name, type: type as RecordType, timeoutMs: left });
+      if (result.kind === 'ok') return result.records;
+      if (result.kind === 'none') throw dnsError(result.code, 'no such record');
+      hasFailed = true;
+      throw dnsError('ETIMEOUT', result.detail);
     },
   };
 }

@@ -6,13 +6,13 @@ import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';
 import { checkMail } from './check-mail.ts';
-import { finishCopy, type LeavingCopy, type SigningPorts } from './outgoing-copy.ts';
+import { finishCopy, type OutgoingCopy, type SigningPorts } from './outgoing-copy.ts';
 import type { MailSigning } from './signing-key.ts';
 
 export interface MailAuthentication {
   /** Null: mail at this listener is not checked. */
   check(mail: ReceivedMail): Promise<CheckedMail | null>;
-  finish(copies: readonly LeavingCopy[]): Promise<readonly QueueCopy[]>;
+  finish(copies: readonly OutgoingCopy[]): Promise<readonly QueueCopy[]>;
 }
 
 export interface AuthenticationPorts extends SigningPorts {
@@ -39,10 +39,10 @@ export function mailAuthentication(ports: AuthenticationPorts): MailAuthenticati
 }
 
 /** The queue behind it. */
-export const finishing = (
+export const signingQueue = (
   queue: Pick<QueueWriter, 'write'>,
   { finish }: Pick<MailAuthentication, 'finish'>,
-): { write(copies: readonly LeavingCopy[]): Promise<void> } => ({
+): { write(copies: readonly OutgoingCopy[]): Promise<void> } => ({
   async write(copies) {
     const finished = await finish(copies);
     await queue.write(await Promise.all(finished.map((copy, i) => withFollowing(copy, copies[i], finish))));
@@ -52,11 +52,11 @@ export const finishing = (
 /** Finished now: whoever queues them later has no key to sign them with. */
 async function withFollowing(
   copy: QueueCopy,
-  leaving: LeavingCopy | undefined,
+  outgoing: OutgoingCopy | undefined,
   finish: MailAuthentication['finish'],
 ): Promise<QueueCopy> {
-  if (!leaving?.followedBy) return copy;
-  const then = (await finish(leaving.followedBy)).map(({ header, pieces }) => ({
+  if (!outgoing?.followedBy) return copy;
+  const then = (await finish(outgoing.followedBy)).map(({ header, pieces }) => ({
     header,
     mail: Buffer.concat([...pieces]).toString('base64'),
   }));
@@ -66,26 +66,26 @@ async function withFollowing(
 const FRESH_MS = 1000;
 
 /** Asked for once a second, not for each mail: most gateways have nothing to say here. `ask`: null when it is still the same. */
-export function knownSigning(
+export function cachedSigning(
   ask: (version: string) => Promise<MailSigning | null>,
 ): () => Promise<MailSigning> | MailSigning {
   let known: MailSigning | null = null;
-  let asking: Promise<MailSigning> | null = null;
+  let pending: Promise<MailSigning> | null = null;
   let freshUntilMs = 0;
   const renew = async (): Promise<MailSigning> => {
     try {
-      known = (await ask(known?.version ?? '')) ?? known ?? NOTHING_SIGNS;
+      known = (await ask(known?.version ?? '')) ?? known ?? NO_SIGNERS;
       freshUntilMs = performance.now() + FRESH_MS;
       return known;
     } finally {
-      asking = null;
+      pending = null;
     }
   };
   return () => {
     if (known && performance.now() < freshUntilMs) return known;
-    asking ??= renew();
-    return asking;
+    pending ??= renew();
+    return pending;
   };
 }
 
-const NOTHING_SIGNS: MailSigning = { version: '', checks: NO_CHECKS, signers: {} };
+const NO_SIGNERS: MailSigning = { version: '', checks: NO_CHECKS, signers: {} };

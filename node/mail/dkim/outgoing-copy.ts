@@ -14,7 +14,7 @@ import { hasLongLine } from '#domain/formats/mime/findings.ts';
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { sevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
-import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -29,7 +29,7 @@ import { type MailSigning, type Signer, type SigningKey, signatureOf, signerAbov
 const DATE =
   /^(?:\w{3},\s*)?\d{1,2}\s+\w{3}\s+\d{2,4}\s+\d\d:\d\d(?::\d\d(?:\.\d+)?)?\s+(?:[+-]\d{4}|[A-Z]{1,3}\b)/;
 
-export interface LeavingCopy extends QueueCopy {
+export interface OutgoingCopy extends QueueCopy {
   /** Whose words it has, as the connection has proven: of somebody in this mail domain of ours, or the gateway's own. */
   readonly writtenBy?: { readonly domain: string } | 'gateway' | null;
   /** It leaves as it came. */
@@ -37,7 +37,7 @@ export interface LeavingCopy extends QueueCopy {
   /** Of a mail from outside; null: it was not checked. */
   readonly checked?: CheckedMail | null;
   /** What is queued when this one has been taken. */
-  readonly followedBy?: readonly LeavingCopy[];
+  readonly followedBy?: readonly OutgoingCopy[];
 }
 
 export interface SigningPorts {
@@ -51,7 +51,7 @@ export interface SigningPorts {
 
 /** The same copy where nothing is to be said about it. */
 export async function finishCopy(
-  copy: LeavingCopy,
+  copy: OutgoingCopy,
   signing: MailSigning,
   ports: SigningPorts,
 ): Promise<QueueCopy> {
@@ -70,8 +70,8 @@ export async function finishCopy(
   const mail = { header, parts };
   // A signature that stays must go on fitting.
   const isSigned = copy.untouched && fieldsNamed(parts.header, 'dkim-signature').length > 0;
-  const leaving = isSigned ? mail : asSent(mail, whole, ports.scratch);
-  return signed(copy, leaving, domain, signing, ports);
+  const outgoing = isSigned ? mail : inTransportForm(mail, whole, ports.scratch);
+  return signed(copy, outgoing, domain, signing, ports);
 }
 
 function withHostsHidden(
@@ -88,7 +88,7 @@ function* inOrder(fields: Uint8Array, { header, rest }: MailParts): Generator<Ui
 }
 
 /** The mail domain that answers for it; null: none may, or it has no keys. */
-function signerOf({ writtenBy }: LeavingCopy, header: Header, signing: MailSigning): string | null {
+function signerOf({ writtenBy }: OutgoingCopy, header: Header, signing: MailSigning): string | null {
   const from = domainOfFrom(header);
   if (from === null || !writtenBy) return null;
   if (writtenBy === 'gateway') return signerAbove(from, signing);
@@ -96,8 +96,8 @@ function signerOf({ writtenBy }: LeavingCopy, header: Header, signing: MailSigni
 }
 
 async function signed(
-  { untouched }: LeavingCopy,
-  { header, parts }: LeavingMail,
+  { untouched }: OutgoingCopy,
+  { header, parts }: OutgoingMessage,
   domain: string,
   { signers }: MailSigning,
   { keys }: SigningPorts,
@@ -109,7 +109,7 @@ async function signed(
 }
 
 async function sealed(
-  { header, checked }: LeavingCopy,
+  { header, checked }: OutgoingCopy,
   parts: MailParts,
   signing: MailSigning,
   { keys, hostname }: SigningPorts,
@@ -119,10 +119,11 @@ async function sealed(
   const mail = withFields(parts, (field) => (forged.has(field) ? NOTHING : field.raw));
   if (!checked) return { header, pieces: inOrder(NOTHING, mail) };
   const { results, chain } = checked;
-  const told = zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NOTHING;
+  const resultsField =
+    zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NOTHING;
   const signer = sealerOf(signing, envelope.recipients[0]?.address ?? '');
   const seal = signer && chain && (await arcFields(mail, signer, { results, chain }, keys, Date.now()));
-  return { header, pieces: inOrder(Buffer.concat([seal || NOTHING, told]), mail) };
+  return { header, pieces: inOrder(Buffer.concat([seal || NOTHING, resultsField]), mail) };
 }
 
 /** RSA: that is what all who check seals can read. */
@@ -165,7 +166,7 @@ async function dkimFields(
 ): Promise<Buffer> {
   const hash = await mail.bodyHash();
   const { names, text } = signedFields(mail.header);
-  const made = await Promise.all(
+  const result = await Promise.all(
     signers.map(async (key) => {
       const field =
         `DKIM-Signature: v=1; a=${key.algorithm}; c=relaxed/relaxed; d=${domain};\r\n` +
@@ -173,7 +174,7 @@ async function dkimFields(
       return withSignature(field, await signatureOf(keys, key, text + unsignedField(field)));
     }),
   );
-  return Buffer.from(made.join(''), 'latin1');
+  return Buffer.from(result.join(''), 'latin1');
 }
 
 /**
@@ -197,7 +198,7 @@ function anonymous({ value }: HeaderField, hostname: string): Buffer {
   return Buffer.from(`Received: ${own?.[0] ?? 'by internal.invalid'};\r\n\t${date.replace(/\s+/g, ' ')}\r\n`);
 }
 
-interface LeavingMail {
+interface OutgoingMessage {
   readonly header: QueueHeader;
   readonly parts: MailParts;
 }
@@ -209,19 +210,23 @@ interface LeavingMail {
  *
  * What somebody else's signature covers stays as it is: without such a next hop it is not sent (node/mail/smtp-client/transmission.ts).
  */
-function asSent({ header, parts }: LeavingMail, whole: Octets, scratchFolder: string): LeavingMail {
-  const encoded = withEncodedParts({ header, parts }, whole, scratchFolder);
-  return encoded ?? { header, parts: withFields(parts, tidied) };
-}
-
-const tidied = (field: HeaderField): Uint8Array =>
-  isAscii(field.raw) && !hasLongLine([field.raw]) ? field.raw : tidyField(field);
-
-function withEncodedParts(
-  { header, parts }: LeavingMail,
+function inTransportForm(
+  { header, parts }: OutgoingMessage,
   whole: Octets,
   scratchFolder: string,
-): LeavingMail | null {
+): OutgoingMessage {
+  const encoded = withEncodedParts({ header, parts }, whole, scratchFolder);
+  return encoded ?? { header, parts: withFields(parts, normalised) };
+}
+
+const normalised = (field: HeaderField): Uint8Array =>
+  isAscii(field.raw) && !hasLongLine([field.raw]) ? field.raw : normaliseField(field);
+
+function withEncodedParts(
+  { header, parts }: OutgoingMessage,
+  whole: Octets,
+  scratchFolder: string,
+): OutgoingMessage | null {
   const isBinary = header.envelope.body === 'BINARYMIME';
   if (!isBinary && isSevenBit(parts.rest) && !hasLongLine(parts.rest.chunks())) return null;
   const form = sevenBitForm(whole);

@@ -33,14 +33,17 @@ export async function arcFields(
     `ARC-Message-Signature: i=${instance}; a=${algorithm}; c=relaxed/relaxed; d=${domain};\r\n` +
     `\ts=${selector}; t=${at};\r\n\th=${names};\r\n\tbh=${await mail.bodyHash()};\r\n\tb=`;
   const signed = withSignature(message, await signatureOf(keys, key, text + unsignedField(message)));
-  const told = `ARC-Authentication-Results: i=${instance}; ${results}\r\n`;
+  const resultsField = `ARC-Authentication-Results: i=${instance}; ${results}\r\n`;
   const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${at}; cv=${state};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
-  const own = [told, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
+  const own = [resultsField, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
   // One that failed vouches for itself alone (§5.1.2).
   const earlier =
     state === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
   const sealed = [...earlier, ...own, unsignedField(seal)].join('\r\n');
-  return Buffer.from(withSignature(seal, await signatureOf(keys, key, sealed)) + signed + told, 'latin1');
+  return Buffer.from(
+    withSignature(seal, await signatureOf(keys, key, sealed)) + signed + resultsField,
+    'latin1',
+  );
 }
 
 type ArcSet = readonly (HeaderField | null)[];

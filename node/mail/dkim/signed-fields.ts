@@ -6,9 +6,9 @@
 import type { Header, HeaderField } from '#domain/formats/mime/header.ts';
 
 /** Also when they are missing. */
-const GUARDED = ['From', 'Reply-To', 'Subject', 'Date', 'To', 'Cc', 'Message-ID'];
+const OVERSIGNED = ['From', 'Reply-To', 'Subject', 'Date', 'To', 'Cc', 'Message-ID'];
 /** Relays add them to mails that lack them. */
-const GUARDED_IF_THERE = [
+const OVERSIGNED_IF_PRESENT = [
   'Sender',
   'MIME-Version',
   'Content-Type',
@@ -22,7 +22,7 @@ const GUARDED_IF_THERE = [
   'TLS-Report-Submitter',
 ];
 /** Lists add their own. */
-const AS_THERE = ['List-Id', 'List-Unsubscribe', 'List-Unsubscribe-Post', 'List-Post', 'List-Help'];
+const SIGNED_IF_PRESENT = ['List-Id', 'List-Unsubscribe', 'List-Unsubscribe-Post', 'List-Post', 'List-Help'];
 
 const LINE_MAX = 76;
 
@@ -47,9 +47,9 @@ export function signedFields({ fields }: Header, also: readonly string[] = []): 
     for (let count = all.length + more; count > 0; count -= 1) names.push(name);
     for (const field of all.toReversed()) text += `${relaxedField(field.raw)}\r\n`; // From the bottom up (§5.4.2).
   };
-  for (const name of GUARDED) sign(name, 1);
-  for (const name of GUARDED_IF_THERE) if (left.has(name.toLowerCase())) sign(name, 1);
-  for (const name of [...AS_THERE, ...also]) sign(name, 0);
+  for (const name of OVERSIGNED) sign(name, 1);
+  for (const name of OVERSIGNED_IF_PRESENT) if (left.has(name.toLowerCase())) sign(name, 1);
+  for (const name of [...SIGNED_IF_PRESENT, ...also]) sign(name, 0);
   return { names: folded(names), text };
 }
 

@@ -27,10 +27,10 @@ export async function signatureOf(
   data: string,
 ): Promise<string> {
   const octets = Buffer.from(data, 'latin1');
-  const made = await (algorithm === 'rsa-sha256'
+  const result = await (algorithm === 'rsa-sha256'
     ? keys.sign({ keyId, scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' }, tbs: octets })
     : keys.sign({ keyId, scheme: { scheme: 'ed25519' }, tbs: createHash('sha256').update(octets).digest() }));
-  return Buffer.from(made).toString('base64');
+  return Buffer.from(result).toString('base64');
 }
 
 /** The domain itself, or the nearest one above it that has keys: DMARC lets it speak for its hosts (RFC 7489 §3.1.1). */

@@ -7,29 +7,29 @@ import { join } from 'node:path';
 import { clusterClient } from '#node/cluster/administration/client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
-import { ensureFoundations } from '#node/mail/bootstrap/foundations.ts';
+import { ensureInitialState } from '#node/mail/bootstrap/foundations.ts';
 import { cloudServersJob } from '#node/mail/protect/cloud/publish-cloud.ts';
-import { notingArrivals } from '#node/mail/protect/cloud/record-arrival.ts';
-import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
-import { learner } from '#node/mail/protect/key-learning/learn-capabilities.ts';
-import { type Keeping, keptKeys } from '#node/mail/protect/key-learning/pending-keys.ts';
-import { certificateKeeper } from '#node/mail/protect/key-learning/store-certificate.ts';
-import { foundKeyKeeper } from '#node/mail/protect/key-learning/store-found-keys.ts';
-import { openPgpKeyKeeper } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
+import { recordingArrivals } from '#node/mail/protect/cloud/record-arrival.ts';
+import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
+import { capabilityLearner } from '#node/mail/protect/key-learning/learn-capabilities.ts';
+import { type PendingKeys, storedKeyCheck } from '#node/mail/protect/key-learning/pending-keys.ts';
+import { certificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
+import { foundKeyImporter } from '#node/mail/protect/key-learning/store-found-keys.ts';
+import { openPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
 import { expiryNoticesJob } from '#node/mail/protect/notices/expiry-notices.ts';
 import { openOutbox } from '#node/mail/protect/outbox/outbox.ts';
-import { pdfPasswords } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { pendingPasswordsJob } from '#node/mail/protect/pdf/pending-passwords.ts';
-import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import type { LineEnd } from '#node/mail/protect/pipeline/pipeline.ts';
+import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { PipelineResult } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import { startPortalBackend } from '#node/mail/protect/portal-backend/start-backend.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
-import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
+import { createRequestHandler } from '#node/mail/protect/requests/request-handlers.ts';
 import { tlsReportsJob } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { accountChangesJob } from '#node/mail/protect/webmail/account-changes.ts';
-import { isHandedOver } from '#node/mail/protect/webmail/hand-over-password.ts';
-import { letterTakeBack, mailboxAnswers } from '#node/mail/protect/webmail/mailbox-requests.ts';
+import { handOverPassword } from '#node/mail/protect/webmail/hand-over-password.ts';
+import { mailboxHandler, recallHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { startWebmail } from '#node/mail/protect/webmail/start-webmail.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
@@ -62,19 +62,19 @@ import { ReadModels } from '#projections/read-models.ts';
 import { catchUp } from './context/context.ts';
 import { refreshPartnerKeysJob } from './key-learning/refresh-partner-keys.ts';
 import { signReportsJob } from './notices/sign-reports.ts';
-import { finishOwnMail, ownMails } from './notices/system-mail.ts';
-import type { LineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
-import { type LookJob, serveLooks } from './quarantine/quarantine-server.ts';
-import { nowPossible, releaseJob, writeWish } from './quarantine/release-watcher.ts';
-import { tellPolicyUntil } from './receive-config/policy-lease.ts';
+import { systemMailSigner, systemMailWriter } from './notices/system-mail.ts';
+import type { PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
+import { type OutlineJob, serveQuarantine } from './quarantine/quarantine-server.ts';
+import { applyReleaseRequest, availableMethods, releaseJob } from './quarantine/release-watcher.ts';
+import { servePolicyLease } from './receive-config/policy-lease.ts';
 import { receiveConfigJob } from './receive-config/published-file.ts';
-import { challengeAnswers } from './requests/acme-challenges.ts';
+import { challengeHandler } from './requests/acme-challenges.ts';
 import { useSmallPools } from './small-pools.ts';
 import { dispatcher, isSmallMail } from './spool/dispatcher.ts';
-import { endMail } from './spool/finish-message.ts';
-import { openUnderWay } from './spool/in-flight.ts';
-import { lineStateTeller } from './spool/pipeline-state.ts';
-import { holdWhole } from './spool/quarantine-message.ts';
+import { messageFinisher } from './spool/finish-message.ts';
+import { openInFlight } from './spool/in-flight.ts';
+import { pipelineStateWriter } from './spool/pipeline-state.ts';
+import { quarantineMessage } from './spool/quarantine-message.ts';
 import { spoolCommands } from './spool/spool-commands.ts';
 import { type PoolOptions, workerPool } from './workers/worker-pool.ts';
 
@@ -93,7 +93,7 @@ export const start: StartProcess = async (context) => {
   const receiveConfig = receiveConfigJob(layout, models, log);
   shutdown.add(startJobs(log, [receiveConfig, cloudServersJob(deps)]));
   const refreshPolicy = (): Promise<void> => catchUp(deps).then(receiveConfig.publishRecipients);
-  shutdown.add(await tellPolicyUntil(layout, models, () => ledger.status(), refreshPolicy, log));
+  shutdown.add(await servePolicyLease(layout, models, () => ledger.status(), refreshPolicy, log));
   startCertificateRenewal(deps, shutdown);
 
   const pipeline = startPipeline(deps, answer);
@@ -101,7 +101,7 @@ export const start: StartProcess = async (context) => {
   const runLevel = followRunLevel(layout, log);
   const isPaused = (): boolean => runLevel() === 'stopped';
   const commands = spoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
-  const quarantineServer = await serveLooks(layout, (job) => pool.run(job, 'alone'), commands, log);
+  const quarantineServer = await serveQuarantine(layout, (job) => pool.run(job, 'alone'), commands, log);
   const portal = settings.portal ? await startPortalBackend(context, deps) : null;
   const webmail = await startWebmail(context, { ...deps, journal });
   shutdown.add(
@@ -118,22 +118,22 @@ export const start: StartProcess = async (context) => {
     releaseJob({
       ...deps,
       position: () => models.position + pipeline.splits(),
-      possible: nowPossible(models, answer),
+      possible: availableMethods(models, answer),
       hasNews: (address, methods) => search.hasNewKeys(address, methods),
       async areKnown(addresses) {
         await directory.ask(addresses);
         return addresses.every((address) => !directory.about(address).unknown);
       },
-      writeWish: (holdId, wish) => writeWish(layout, keys, holdId, wish),
+      applyRequest: (holdId, wish) => applyReleaseRequest(layout, keys, holdId, wish),
     }),
     pendingPasswordsJob({
       ...deps,
-      handMailboxOver: (account, sender) => isHandedOver(deps, account, sender),
+      handMailboxOver: (account, sender) => handOverPassword(deps, account, sender),
     }),
     accountChangesJob({ ...deps, leads: () => cluster.leads('webmail-accounts') }),
     expiryNoticesJob(deps),
     shutdown.add(signReportsJob(deps)),
-    ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: ownMails(deps) })] : []),
+    ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: systemMailWriter(deps) })] : []),
   ]);
   const reader = spoolReader(layout, dispatch.take, isPaused, dispatch.has);
   // Stop every source of work at once, so that nothing new begins while the last messages finish.
@@ -156,7 +156,7 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
   const fetch = shutdown.add(fetchClient(layout));
   const validate = shutdown.add(validateClient(layout));
   const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
-  await ensureFoundations(ledger, authority, settings, nowMs());
+  await ensureInitialState(ledger, authority, settings, nowMs());
   if (settings.tryOut && !(await importDemoPartner(ledger, layout, nowMs()))) {
     log.warn({}, 'the mailbox has made no demonstration partner yet');
   }
@@ -166,40 +166,40 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     log.fatal({ error: error.message }, 'the log cannot be followed');
     process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
-  const state = lineStateTeller(layout);
+  const state = pipelineStateWriter(layout);
   const authorities = shutdown.add(watchAuthorities(layout, nowMs));
   return {
     ...{ settings, layout, log, node, hostname, nowMs, models, feed, state },
     ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
     outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log })),
-    finish: finishOwnMail(models, { keys, hostname, scratch: layout.scratch }),
+    finish: systemMailSigner(models, { keys, hostname, scratch: layout.scratch }),
     judge: certificateValidator(models, validate, nowMs, authorities.untrusted),
     search: partnerKeySearch({ models, fetch, keys, nowMs }),
-    directory: askedPeople({ models, fetch, keys, nowMs }),
+    directory: createDirectoryCache({ models, fetch, keys, nowMs }),
   };
 }
 
 /** Answers the requests of the worker threads. */
 function requestHandler(deps: Deps): PoolOptions<unknown>['answer'] {
-  const learnPorts = { ...deps, keeping: new Map() as Keeping };
-  const learners = [learner(learnPorts), certificateKeeper(learnPorts)];
-  const answer = answersTo({
+  const learnPorts = { ...deps, keeping: new Map() as PendingKeys };
+  const learners = [capabilityLearner(learnPorts), certificateImporter(learnPorts)];
+  const answer = createRequestHandler({
     ...deps,
     provision: keyProvisioner(deps),
     learn: (announced) => {
       for (const learn of learners) learn(announced);
     },
-    keepOpenPgpKey: openPgpKeyKeeper(learnPorts),
-    areKept: keptKeys(learnPorts),
-    pdfPassword: pdfPasswords(deps),
-    mailbox: mailboxAnswers(deps),
-    takeBack: letterTakeBack(deps),
-    keepFound: foundKeyKeeper(deps),
+    keepOpenPgpKey: openPgpKeyImporter(learnPorts),
+    areKept: storedKeyCheck(learnPorts),
+    pdfPassword: pdfPasswordHandler(deps),
+    mailbox: mailboxHandler(deps),
+    takeBack: recallHandler(deps),
+    keepFound: foundKeyImporter(deps),
     timeStamp: timeStamps(deps),
-    challenges: challengeAnswers({ ...deps, seen: () => catchUp(deps) }),
+    challenges: challengeHandler({ ...deps, seen: () => catchUp(deps) }),
     organisationOfListener: listenersOf(deps.settings),
   });
-  return notingArrivals(deps, answer);
+  return recordingArrivals(deps, answer);
 }
 
 function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
@@ -238,12 +238,12 @@ function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
 function startPipeline(deps: Deps, answer: PoolOptions<unknown>['answer']) {
   const { settings, layout, log, node, hostname, nowMs, keys } = deps;
   const shutdown = new ShutdownStack();
-  const underWay = shutdown.add(openUnderWay(join(layout.spoolHold, 'running')));
+  const inFlight = shutdown.add(openInFlight(join(layout.spoolHold, 'running')));
   const records = shutdown.add(keepRecords(settings, layout, log));
   const onError = (error: Error): void => log.error({ error: error.message }, 'trace not written');
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
-  const ending = shutdown.add(endMail(layout, shutdown.add(keepSpares(layout.spoolSpare)), log));
-  const pool = workerPool<SpooledJob | NewsJob | LookJob, LineEnd>({
+  const ending = shutdown.add(messageFinisher(layout, shutdown.add(keepSpares(layout.spoolSpare)), log));
+  const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob, PipelineResult>({
     entry: new URL('./worker.ts', import.meta.url),
     workers: settings.protect.workers,
     perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
@@ -262,16 +262,16 @@ function startPipeline(deps: Deps, answer: PoolOptions<unknown>['answer']) {
       hidesInternalHosts: settings.protect.hideInternalHosts,
       recordsDecisions: records !== null,
       lookups: { waitMs: settings.protect.lookupWaitMs, onFailure: settings.protect.onLookupFailure },
-    } satisfies LineSettings,
-    onEnter: (job) => ('spoolId' in job ? underWay.begin(job.spoolId) : () => {}),
+    } satisfies PipelineSettings,
+    onEnter: (job) => ('spoolId' in job ? inFlight.begin(job.spoolId) : () => {}),
     answer,
   });
   shutdown.add(pool);
   /** How often recipients have been split off to wait for a lookup. */
   let splits = 0n;
   const hold = (job: SpooledJob, reason: string): Promise<void> =>
-    holdWhole(job, reason, { layout, keys, journal, ending, nowMs });
-  const dispatch = dispatcher<LineEnd>(
+    quarantineMessage(job, reason, { layout, keys, journal, ending, nowMs });
+  const dispatch = dispatcher<PipelineResult>(
     {
       pool,
       log,
@@ -287,7 +287,7 @@ function startPipeline(deps: Deps, answer: PoolOptions<unknown>['answer']) {
       hold,
     },
     layout.spoolHold,
-    underWay.suspects,
+    inFlight.suspects,
   );
   shutdown.add(dispatch.idle);
   return { pool, dispatch, journal, ending, hold, splits: () => splits, shutdown };

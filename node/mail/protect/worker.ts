@@ -9,30 +9,30 @@ import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import { mailPrinter } from '#node/formats/pdf/print-mail.ts';
 import { renderClient } from '#node/formats/render/client.ts';
-import { readNews } from '#node/mail/protect/pipeline/classify/find-keys.ts';
-import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import { openLine } from '#node/mail/protect/pipeline/pipeline.ts';
+import { importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
+import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import { createPipeline } from '#node/mail/protect/pipeline/pipeline.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
-import type { LineSettings, MakePdf, SpooledJob } from './pipeline/contracts/ports.ts';
-import { lookAt } from './pipeline/parse/parse.ts';
-import type { LookJob } from './quarantine/quarantine-server.ts';
+import type { MakePdf, PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
+import { readOutline } from './pipeline/parse/parse.ts';
+import type { OutlineJob } from './quarantine/quarantine-server.ts';
 import { useSmallPools } from './small-pools.ts';
 import { serveJobs } from './workers/worker-jobs.ts';
 
 useSmallPools();
-const settings = workerData as LineSettings;
+const settings = workerData as PipelineSettings;
 await loadExtensions(settings.extensions ?? []);
 const pdf: MakePdf = settings.render
   ? mailPrinter(renderClient(settings.layout))
   : async (request) => makePdf(request);
 releaseMemoryWhenIdle([]);
 
-serveJobs<SpooledJob | NewsJob | LookJob>((ask) => {
-  const line = openLine(settings, ask, pdf);
+serveJobs<SpooledJob | KeyUpdateJob | OutlineJob>((ask) => {
+  const line = createPipeline(settings, ask, pdf);
   const keys = keysClient(settings.layout);
   return (job) => {
-    if ('newsOf' in job) return readNews(job, Date.now(), ask);
-    return 'lookAt' in job ? lookAt(job.lookAt, keys) : line.run(job);
+    if ('newsOf' in job) return importKeyUpdates(job, Date.now(), ask);
+    return 'lookAt' in job ? readOutline(job.lookAt, keys) : line.run(job);
   };
 });

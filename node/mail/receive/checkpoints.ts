@@ -8,14 +8,14 @@
  */
 import type { Reply } from './replies.ts';
 
-const KEPT_MS = 2 * 3_600_000; // RFC 5321 §4.5.4.1: clients wait half an hour or more before they try again.
+const RETAIN_MS = 2 * 3_600_000; // RFC 5321 §4.5.4.1: clients wait half an hour or more before they try again.
 const CUT_MAX = 50; // Open files; the process has some 1,000 for them and its connections.
 const CUT_PER_PEER_MAX = 5;
 const CUT_BYTES_MAX = 1024 * 1024 * 1024;
 const ANSWERS_MAX = 1000; // With their recipients some KB each.
 
 /** What is here of a message. */
-export interface CutMessage {
+export interface PartialMessage {
   readonly sizeBytes: number;
   readonly isRefused: boolean;
   /** False: it can no longer be stored under its name. */
@@ -29,18 +29,18 @@ export interface Interrupted {
   /** Octets of the message that are here. */
   readonly offset: number;
   /** The message, to be continued; or the answer to all of it. */
-  readonly rest: CutMessage | Promise<Reply>;
+  readonly rest: PartialMessage | Promise<Reply>;
 }
 
-interface Kept extends Interrupted {
+interface Entry extends Interrupted {
   readonly peer: string;
   readonly timer: NodeJS.Timeout;
 }
 
 export class Checkpoints {
   /** Oldest first. */
-  readonly #cut = new Map<string, Kept & { readonly rest: CutMessage }>();
-  readonly #answers = new Map<string, Kept>();
+  readonly #cut = new Map<string, Entry & { readonly rest: PartialMessage }>();
+  readonly #answers = new Map<string, Entry>();
   /** Messages that come in now, and how to cut them. */
   readonly #open = new Map<string, () => void>();
 
@@ -54,14 +54,14 @@ export class Checkpoints {
   }
 
   /** The connection is lost in the middle of the message. */
-  keep(key: string, peer: string, transaction: object, rest: CutMessage): void {
+  keep(key: string, peer: string, transaction: object, rest: PartialMessage): void {
     this.closed(key);
     if (rest.sizeBytes === 0 || rest.isRefused || this.#answers.has(key)) {
       rest.abort();
       return;
     }
     this.#drop(key);
-    const timer = setTimeout(() => this.#drop(key), KEPT_MS).unref();
+    const timer = setTimeout(() => this.#drop(key), RETAIN_MS).unref();
     this.#cut.set(key, { transaction, offset: rest.sizeBytes, rest, peer, timer });
     this.#makeRoom(peer);
   }
@@ -73,7 +73,7 @@ export class Checkpoints {
       clearTimeout(timer);
       this.#answers.delete(key);
     };
-    const timer = setTimeout(forget, KEPT_MS).unref();
+    const timer = setTimeout(forget, RETAIN_MS).unref();
     this.#answers.set(key, { transaction, offset, rest, peer, timer });
     void rest.then(({ code }) => code >= 300 && forget());
     const [oldest] = this.#answers;

@@ -15,13 +15,13 @@ const CR = 0x0d;
 const NOTHING = Buffer.alloc(0);
 
 /** Takes octets that are no commands. */
-export interface OctetTaker {
+export interface ByteConsumer {
   /** Takes `chunk`, not empty. Resolves to MORE_WANTED, or to how many octets it took when it is done. */
   take(chunk: Uint8Array): Promise<number> | number;
 }
-export const MORE_WANTED = -1;
+export const NEEDS_MORE = -1;
 
-export interface CommandTaker {
+export interface CommandConsumer {
   /** A line without its CRLF; the reading goes on when it resolves. */
   command(line: Buffer): Promise<void>;
   lineTooLong(start: Buffer): void;
@@ -30,8 +30,8 @@ export interface CommandTaker {
 }
 
 export class CommandStream extends SMTPStream {
-  readonly #commands: CommandTaker;
-  #octets: OctetTaker | null = null;
+  readonly #commands: CommandConsumer;
+  #octets: ByteConsumer | null = null;
   #partial: Buffer = NOTHING;
   #skipsLine = false;
   #restBytes = 0;
@@ -39,14 +39,14 @@ export class CommandStream extends SMTPStream {
   #chunkBytes = 0;
   #endedWithBareLf = false;
 
-  constructor(commands: CommandTaker) {
+  constructor(commands: CommandConsumer) {
     super();
     this.#commands = commands;
   }
 
   /** The octets behind the present command go to `taker`, until it is done. */
-  divertTo(taker: OctetTaker): void {
-    this.#octets = taker;
+  divertTo(consumer: ByteConsumer): void {
+    this.#octets = consumer;
   }
 
   /** True when the client has sent something behind the present command. */
@@ -75,7 +75,7 @@ export class CommandStream extends SMTPStream {
       } else {
         const taking = this.#octets.take(rest);
         const taken = typeof taking === 'number' ? taking : await taking;
-        if (taken === MORE_WANTED) break;
+        if (taken === NEEDS_MORE) break;
         this.#octets = null;
         rest = rest.subarray(taken);
       }

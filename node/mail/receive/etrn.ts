@@ -17,16 +17,16 @@ import { REPLIES, type Reply } from './replies.ts';
 
 const COMMAND_CHARS = 5; // With its space.
 const DOMAIN = /^(?=.{1,255}$)[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?(?:\.[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?)+$/;
-const SAME_MS = 5000; // Whoever asks again at once gets the same answer: a pass over a long queue is not free.
+const CACHE_TTL_MS = 5000; // Whoever asks again at once gets the same answer: a pass over a long queue is not free.
 const ANSWERS_MAX = 1000;
 
-export type StartQueue = (command: Buffer, session: Omit<SessionFacts, 'receivedAtMs'>) => Promise<Reply>;
+export type EtrnHandler = (command: Buffer, session: Omit<SessionFacts, 'receivedAtMs'>) => Promise<Reply>;
 
 /** `folder`: where the sending process looks for questions. */
-export function queueStarter(folder: string, { send }: Pick<Settings, 'send'>, log: Log): StartQueue {
-  const answers = new LRUCache<string, Promise<Reply>>({ max: ANSWERS_MAX, ttl: SAME_MS });
+export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, log: Log): EtrnHandler {
+  const answers = new LRUCache<string, Promise<Reply>>({ max: ANSWERS_MAX, ttl: CACHE_TTL_MS });
 
-  async function mayAsk(domain: string, peerAddress: string): Promise<boolean> {
+  async function isAllowed(domain: string, peerAddress: string): Promise<boolean> {
     const { rowFinder } = await import('#node/mail/routing/mailer-table.ts');
     const row = rowFinder(send.routes)(`postmaster@${domain}`);
     // The row for all others names a server that passes mail on, not the one of this domain.
@@ -56,7 +56,8 @@ export function queueStarter(folder: string, { send }: Pick<Settings, 'send'>, l
     const isTree = written.startsWith('@');
     const domain = domainToASCII(isTree ? written.slice(1) : written);
     if (!DOMAIN.test(domain)) return REPLIES.syntax;
-    if (zone !== 'inside' && (isTree || !(await mayAsk(domain, peerAddress)))) return REPLIES.queueNotAllowed;
+    if (zone !== 'inside' && (isTree || !(await isAllowed(domain, peerAddress))))
+      return REPLIES.queueNotAllowed;
     const wanted = isTree ? `.${domain}` : domain;
     const last = answers.get(wanted);
     if (last) return last;

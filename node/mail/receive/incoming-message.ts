@@ -23,18 +23,18 @@ const CLOUD_SLACK_BYTES = 600; // A server's name and two marks.
 const HEADER_SLACK_BYTES = 256; // Digits of the size, a made Message-ID.
 
 /** Sees the header, up to its last line end, before the mail is stored; a reply refuses the mail. */
-export type HeaderJudge = (header: Buffer) => Reply | null;
+export type HeaderCheck = (header: Buffer) => Reply | null;
 
 /** What the message belongs to. */
 export interface ClosedTransaction {
   readonly envelope: Envelope;
   readonly session: SessionFacts;
-  readonly headerJudge: HeaderJudge | null;
+  readonly headerCheck: HeaderCheck | null;
   /** It comes from a cloud. `isProvisional`: some recipients are elsewhere. */
   readonly cloud?: { readonly connection: CloudConnection; readonly isProvisional: boolean };
 }
 
-export class MailIntake implements MessageSink {
+export class IncomingMessage implements MessageSink {
   readonly spoolId: string;
   readonly #context: ReceiveContext;
   #transaction: ClosedTransaction;
@@ -134,7 +134,7 @@ export class MailIntake implements MessageSink {
     const { settings } = this.#context;
     if (facts.receivedLines > settings.receive.receivedLinesMax) return this.refuse(REPLIES.loop);
     if (facts.fields > HEADER_FIELDS_MAX - OWN_FIELDS_MAX) return this.refuse(REPLIES.tooManyFields);
-    const refused = this.#transaction.headerJudge?.(head.subarray(0, end)) ?? null;
+    const refused = this.#transaction.headerCheck?.(head.subarray(0, end)) ?? null;
     if (refused !== null) return this.refuse(refused);
     // Only the content of parts may be binary (RFC 3030 §3): in the header such a line end would hide or show a field.
     if (this.#transaction.envelope.body === 'BINARYMIME') {
@@ -144,10 +144,10 @@ export class MailIntake implements MessageSink {
     const proven = this.#proveCloud(head, end);
     if (proven === null) return undefined;
     const { envelope, session } = this.#transaction;
-    const made = makeFields(facts, settings.hostname, this.spoolId, envelope, session);
-    this.#messageIdMade = made.messageIdMade;
+    const result = makeFields(facts, settings.hostname, this.spoolId, envelope, session);
+    this.#messageIdMade = result.messageIdMade;
     this.#head = null;
-    this.#mail.push(made.bytes);
+    this.#mail.push(result.bytes);
     return this.#mail.push(proven);
   }
 

@@ -174,7 +174,7 @@ export function offeredExtensions({ sizeBytesMax, recipientsMax, startTls, requi
   return extensions;
 }
 
-interface Doorway {
+interface ListenerOptions {
   readonly zone: Zone;
   readonly requireTls?: boolean | undefined;
 }
@@ -184,6 +184,6 @@ interface Doorway {
  * do not, and a stranger's server then delivers without, or tells its own people. So outside it is offered where the listener
  * says so, and to this gateway itself, which brings what one organisation writes to another.
  */
-export function mayRequireTls({ zone, requireTls }: Doorway, isOwnMachine: boolean): boolean {
+export function mayRequireTls({ zone, requireTls }: ListenerOptions, isOwnMachine: boolean): boolean {
   return requireTls ?? (zone === 'inside' || isOwnMachine);
 }

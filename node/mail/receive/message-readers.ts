@@ -3,7 +3,7 @@
  */
 
 import type { BodyReader } from './body-reader.ts';
-import { MORE_WANTED, type OctetTaker } from './command-stream.ts';
+import { type ByteConsumer, NEEDS_MORE } from './command-stream.ts';
 import type { LineEndRepair } from './line-end-repair.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
@@ -14,13 +14,13 @@ export interface Lines {
 }
 
 /** `ended` replies; the commands behind the message wait for it. */
-export function dataTaker(sink: MessageSink, lines: Lines, ended: () => Promise<void>): OctetTaker {
+export function dataConsumer(sink: MessageSink, lines: Lines, ended: () => Promise<void>): ByteConsumer {
   return {
     take(chunk) {
       const { pieces, end } = lines.reader.read(chunk);
       const wait = pushAll(sink, pieces, lines);
-      if (end !== MORE_WANTED) return ended().then(() => end);
-      return wait ? wait.then(() => MORE_WANTED) : MORE_WANTED;
+      if (end !== NEEDS_MORE) return ended().then(() => end);
+      return wait ? wait.then(() => NEEDS_MORE) : NEEDS_MORE;
     },
   };
 }
@@ -29,12 +29,12 @@ export function dataTaker(sink: MessageSink, lines: Lines, ended: () => Promise<
  * One chunk of `sizeBytes` > 0. `lines` is null for a binary message, of which every octet is content; without a sink the
  * octets are dropped, so that what follows them is still read as commands (RFC 3030 §4.2).
  */
-export function chunkTaker(
+export function chunkConsumer(
   sink: MessageSink | null,
   lines: Lines | null,
   sizeBytes: number,
   ended: () => Promise<void>,
-): OctetTaker {
+): ByteConsumer {
   let left = sizeBytes;
   return {
     take(chunk) {
@@ -42,7 +42,7 @@ export function chunkTaker(
       left -= part.length;
       const wait = lines ? sink && pushAll(sink, lines.reader.read(part).pieces, lines) : sink?.push(part);
       if (left === 0) return ended().then(() => part.length);
-      return wait ? wait.then(() => MORE_WANTED) : MORE_WANTED;
+      return wait ? wait.then(() => NEEDS_MORE) : NEEDS_MORE;
     },
   };
 }

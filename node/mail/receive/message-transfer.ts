@@ -4,11 +4,11 @@
  */
 
 import { BodyReader } from './body-reader.ts';
-import type { OctetTaker } from './command-stream.ts';
+import type { ByteConsumer } from './command-stream.ts';
 import type { ReceiveContext } from './context.ts';
-import { MailIntake } from './incoming-message.ts';
+import { IncomingMessage } from './incoming-message.ts';
 import { LineEndRepair } from './line-end-repair.ts';
-import { chunkTaker, dataTaker, endChunks, type Lines, type MessageSink } from './message-readers.ts';
+import { chunkConsumer, dataConsumer, endChunks, type Lines, type MessageSink } from './message-readers.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { Transaction } from './transaction.ts';
 
@@ -22,12 +22,12 @@ const CRLF = '\r\n';
  * stuffed, and not.
  */
 class WholeLines implements MessageSink {
-  readonly #intake: MailIntake;
+  readonly #incoming: IncomingMessage;
   #rest: Buffer = Buffer.alloc(0);
   #isWhole = true;
 
-  constructor(intake: MailIntake) {
-    this.#intake = intake;
+  constructor(incoming: IncomingMessage) {
+    this.#incoming = incoming;
   }
 
   /** False: what was passed on ends within a line. */
@@ -48,20 +48,20 @@ class WholeLines implements MessageSink {
     this.#isWhole = end !== -1;
     const to = end === -1 ? octets.length : end + CRLF.length;
     this.#rest = octets.subarray(to);
-    return this.#intake.push(octets.subarray(0, to));
+    return this.#incoming.push(octets.subarray(0, to));
   }
 
   refuse(reply: Reply): undefined {
-    return this.#intake.refuse(reply);
+    return this.#incoming.refuse(reply);
   }
 
   async finish(): Promise<Reply> {
-    if (this.#rest.length > 0) await this.#intake.push(this.#rest);
-    return this.#intake.finish();
+    if (this.#rest.length > 0) await this.#incoming.push(this.#rest);
+    return this.#incoming.finish();
   }
 
   abort(): void {
-    this.#intake.abort();
+    this.#incoming.abort();
   }
 }
 
@@ -96,35 +96,35 @@ class AcceptedAgain implements MessageSink {
 const CHUNKS_OVERRUN = 2; // A chunk of more than twice the allowed size is not even read to be dropped.
 
 /** What a message needs of its session. */
-export interface MessageDialogue {
+export interface MessageSession {
   reply(reply: Reply): void;
   /** Closes the connection. */
   close(): void;
   /** The octets behind the present command go to `taker`, until it is done. */
-  divertTo(taker: OctetTaker): void;
+  divertTo(consumer: ByteConsumer): void;
   /** True while the client waits for us. */
   setWaiting(waits: boolean): void;
   /** The message is over, and with it its transaction; tells the client. `intake` null: it was told before. */
-  ended(intake: MailIntake | null, reply: Reply): void;
+  ended(incoming: IncomingMessage | null, reply: Reply): void;
 }
 
 interface OpenMessage {
   readonly transaction: Transaction;
   /** Null: it is here already. */
-  readonly intake: MailIntake | null;
+  readonly intake: IncomingMessage | null;
   readonly sink: MessageSink;
 }
 
 export class MessageTransfer {
   readonly #context: ReceiveContext;
-  readonly #dialogue: MessageDialogue;
+  readonly #session: MessageSession;
   #open: OpenMessage | null = null;
   /** Set while a message comes by BDAT. */
   #chunks: Lines | null = null;
 
-  constructor(context: ReceiveContext, dialogue: MessageDialogue) {
+  constructor(context: ReceiveContext, session: MessageSession) {
     this.#context = context;
-    this.#dialogue = dialogue;
+    this.#session = session;
   }
 
   /** True while octets of a message come in, or are to go on, or its fsync runs. */
@@ -146,10 +146,10 @@ export class MessageTransfer {
   cut(): void {
     const open = this.#take();
     if (open === null) return;
-    const { transaction, intake, sink } = open;
+    const { transaction, intake: incoming, sink } = open;
     const isWhole = !(sink instanceof WholeLines) || sink.isWhole;
-    if (transaction.checkpoint !== null && intake !== null && isWhole) {
-      this.#context.checkpoints.keep(transaction.checkpoint, transaction.peer, transaction, intake);
+    if (transaction.checkpoint !== null && incoming !== null && isWhole) {
+      this.#context.checkpoints.keep(transaction.checkpoint, transaction.peer, transaction, incoming);
     } else sink.abort();
   }
 
@@ -165,32 +165,33 @@ export class MessageTransfer {
     const interrupted = again.checkpoint === null ? null : this.#context.checkpoints.resume(again.checkpoint);
     if (!(interrupted?.transaction instanceof Transaction)) return null;
     const { transaction, offset, rest } = interrupted;
-    if (rest instanceof MailIntake) this.#begin(transaction, rest);
+    if (rest instanceof IncomingMessage) this.#begin(transaction, rest);
     else if (rest instanceof Promise) {
       this.#open = { transaction, intake: null, sink: new AcceptedAgain(rest) };
     }
     return { transaction, offset };
   }
 
-  #begin(transaction: Transaction, intake: MailIntake): OpenMessage {
+  #begin(transaction: Transaction, incoming: IncomingMessage): OpenMessage {
     const { checkpoint } = transaction;
     const isKept = checkpoint !== null && !transaction.isBinary;
-    const open = { transaction, intake, sink: isKept ? new WholeLines(intake) : intake };
+    const open = { transaction, intake: incoming, sink: isKept ? new WholeLines(incoming) : incoming };
     this.#open = open;
     if (checkpoint !== null) {
       this.#context.checkpoints.opened(checkpoint, () => {
         this.cut();
-        this.#dialogue.close();
+        this.#session.close();
       });
     }
     return open;
   }
 
   takeData(transaction: Transaction, lfEndsLines: boolean): void {
-    const open = this.#open ?? this.#begin(transaction, new MailIntake(this.#context, transaction.closed()));
+    const open =
+      this.#open ?? this.#begin(transaction, new IncomingMessage(this.#context, transaction.closed()));
     const repair = transaction.isFromInside ? repairFor(transaction) : null;
     const lines = { reader: new BodyReader(true, lfEndsLines), repair };
-    this.#dialogue.divertTo(dataTaker(open.sink, lines, () => this.#finish(open)));
+    this.#session.divertTo(dataConsumer(open.sink, lines, () => this.#finish(open)));
   }
 
   /** `missing`: why no message may come now; the octets of the chunk are read all the same. */
@@ -204,22 +205,22 @@ export class MessageTransfer {
     const sizeBytes = Number(match?.[1]);
     const { sizeBytesMax } = this.#context.settings.receive;
     if (match === null || sizeBytes > CHUNKS_OVERRUN * sizeBytesMax) {
-      this.#dialogue.reply(match === null ? REPLIES.syntax : REPLIES.tooBig);
-      this.#dialogue.close(); // What follows cannot be told from commands, or is not worth reading.
+      this.#session.reply(match === null ? REPLIES.syntax : REPLIES.tooBig);
+      this.#session.close(); // What follows cannot be told from commands, or is not worth reading.
       callback();
       return;
     }
     const isLast = match[2] !== undefined;
     let open: OpenMessage | null = null;
     if (missing === null && transaction !== null) {
-      open = this.#open ?? this.#begin(transaction, new MailIntake(this.#context, transaction.closed()));
+      open = this.#open ?? this.#begin(transaction, new IncomingMessage(this.#context, transaction.closed()));
       this.#chunks ??= { reader: new BodyReader(false), repair: repairFor(transaction) };
     }
     const lines = transaction?.isBinary ? null : this.#chunks;
     const ended = async (): Promise<void> => {
-      if (open === null) this.#dialogue.reply(missing ?? REPLIES.mailFirst);
+      if (open === null) this.#session.reply(missing ?? REPLIES.mailFirst);
       else if (!isLast)
-        this.#dialogue.reply({ code: 250, status: '2.0.0', text: `${sizeBytes} octets received` });
+        this.#session.reply({ code: 250, status: '2.0.0', text: `${sizeBytes} octets received` });
       else {
         if (lines) endChunks(open.sink, lines);
         await this.#finish(open);
@@ -227,22 +228,22 @@ export class MessageTransfer {
     };
     if (sizeBytes === 0) void ended().then(callback);
     else {
-      this.#dialogue.divertTo(chunkTaker(open?.sink ?? null, lines, sizeBytes, ended));
+      this.#session.divertTo(chunkConsumer(open?.sink ?? null, lines, sizeBytes, ended));
       callback();
     }
   }
 
-  async #finish({ transaction, intake, sink }: OpenMessage): Promise<void> {
-    this.#dialogue.setWaiting(true);
+  async #finish({ transaction, intake: incoming, sink }: OpenMessage): Promise<void> {
+    this.#session.setWaiting(true);
     const answer = sink.finish();
-    if (transaction.checkpoint !== null && intake !== null) {
+    if (transaction.checkpoint !== null && incoming !== null) {
       const { checkpoint, peer } = transaction;
-      this.#context.checkpoints.answered(checkpoint, peer, transaction, intake.sizeBytes, answer);
+      this.#context.checkpoints.answered(checkpoint, peer, transaction, incoming.sizeBytes, answer);
     }
     const reply = await answer;
-    this.#dialogue.setWaiting(false);
+    this.#session.setWaiting(false);
     this.#open = null;
-    this.#dialogue.ended(intake, reply);
+    this.#session.ended(incoming, reply);
   }
 }
 

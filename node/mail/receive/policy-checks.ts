@@ -5,16 +5,16 @@
  */
 
 import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
-import type { CompiledRule, Visit } from '#domain/mail/connection-rules/compiled-rules.ts';
+import type { ClientConnection, CompiledRule } from '#domain/mail/connection-rules/compiled-rules.ts';
 import { checksOf, type DnsCheck } from '#domain/mail/connection-rules/receive-limits.ts';
-import { DOOR_REFUSALS, dnsRefusal, type Refusal } from '#domain/mail/connection-rules/rejections.ts';
-import { type RouteOf, routesBy } from '#node/mail/routing/mailer-table.ts';
+import { dnsRejection, POLICY_REJECTIONS, type Rejection } from '#domain/mail/connection-rules/rejections.ts';
+import { createRouter, type RouteOf } from '#node/mail/routing/mailer-table.ts';
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 import type { ReceiveContext } from './context.ts';
 import { parseMail, parseRecipient, withoutAuthParameter } from './mail-command.ts';
 import { REPLIES } from './replies.ts';
 
-export interface Judged {
+export interface PolicyInput {
   /** Null: the limits for all apply, and no rule fits. */
   readonly rule: CompiledRule | null;
   readonly facts: Omit<SessionFacts, 'receivedAtMs'>;
@@ -25,39 +25,39 @@ export interface Judged {
 /** MAIL and RCPT without their verb. */
 const argumentsOf = (command: Buffer): string => command.toString('utf8').slice(4);
 
-export function connectionRefusal(context: ReceiveContext, visit: Visit): Refusal | null {
-  const { door, rates } = context;
-  const { ruleFor } = door.current();
-  if (ruleFor === null) return door.isUnreadable() ? REPLIES.notAccepting : null;
-  const found = ruleFor(visit);
-  const refused = found && (found.connection ?? tooMany(rates, found, 'connections', visit.peer));
-  if (refused) traceConnection(context, visit, refused, found.rule.name);
+export function checkConnection(context: ReceiveContext, connection: ClientConnection): Rejection | null {
+  const { policy, rates } = context;
+  const { ruleFor } = policy.current();
+  if (ruleFor === null) return policy.isUnreadable() ? REPLIES.notAccepting : null;
+  const found = ruleFor(connection);
+  const refused = found && (found.connection ?? tooMany(rates, found, 'connections', connection.peer));
+  if (refused) traceConnection(context, connection, refused, found.rule.name);
   return refused;
 }
 
 /** Whoever knocks all day fills no journal: once a minute is enough to see it. */
 export function traceConnection(
   { rates, journal }: ReceiveContext,
-  visit: Visit,
-  reply: Refusal,
+  connection: ClientConnection,
+  reply: Rejection,
   rule: string,
 ): void {
-  if (!rates.take(`told ${rule}`, visit.peer, 1)) return;
-  const { peer, listener } = visit;
-  const told = {
+  if (!rates.take(`told ${rule}`, connection.peer, 1)) return;
+  const { peer, listener } = connection;
+  const record = {
     event: 'refused',
     listener,
     peer,
     reply: `${reply.code} ${reply.status} ${reply.text}`,
     rule,
   };
-  journal.write({ atMs: Date.now(), ...told, spoolId: null, sender: null, recipients: [], sizeBytes: 0 });
+  journal.write({ atMs: Date.now(), ...record, spoolId: null, sender: null, recipients: [], sizeBytes: 0 });
 }
 
 const TOO_MANY = {
-  connections: DOOR_REFUSALS.tooManyConnections,
-  mails: DOOR_REFUSALS.tooManyMails,
-  recipients: DOOR_REFUSALS.tooManyRecipients,
+  connections: POLICY_REJECTIONS.tooManyConnections,
+  mails: POLICY_REJECTIONS.tooManyMails,
+  recipients: POLICY_REJECTIONS.tooManyRecipients,
 };
 
 function tooMany(
@@ -65,24 +65,24 @@ function tooMany(
   { rule }: CompiledRule,
   what: keyof typeof TOO_MANY,
   peer: string,
-): Refusal | null {
+): Rejection | null {
   const most = rule.perMinute?.[what];
   return most === undefined || rates.take(`${what} ${rule.name}`, peer, most) ? null : TOO_MANY[what];
 }
 
-export async function mailRefusal(
+export async function checkMailFrom(
   context: ReceiveContext,
-  { rule, facts, isSecure }: Judged,
+  { rule, facts, isSecure }: PolicyInput,
   command: Buffer,
-): Promise<Refusal | null> {
+): Promise<Rejection | null> {
   const text = argumentsOf(command);
   const parsed = parseMail(argumentsOf(withoutAuthParameter(command)), { requireTls: true });
   if (!parsed.ok) return null; // The session says what is wrong with it.
   const { sender } = parsed.value;
   if (rule) {
-    if (rule.rule.tls === 'required' && !isSecure) return DOOR_REFUSALS.tlsFirst;
+    if (rule.rule.tls === 'required' && !isSecure) return POLICY_REJECTIONS.tlsFirst;
     const refused =
-      parameterRefusal(rule, text) ??
+      checkParameters(rule, text) ??
       rule.ofSender(sender) ??
       tooMany(context.rates, rule, 'mails', facts.peerAddress);
     if (refused) return refused;
@@ -92,21 +92,21 @@ export async function mailRefusal(
     Object.assign(about, { peerName: facts.peerAddress, heloName: facts.helo });
   const domain = sender === null ? null : domainOf(sender);
   if (domain !== null && context.recipients.isOurs(domain) !== true) about.senderDomain = domain;
-  return dnsRefusalFor(context, rule, facts.zone, about);
+  return checkDns(context, rule, facts.zone, about);
 }
 
-export async function recipientRefusal(
+export async function checkRcptTo(
   context: ReceiveContext,
-  { rule, facts }: Judged,
+  { rule, facts }: PolicyInput,
   command: Buffer,
-): Promise<Refusal | null> {
+): Promise<Rejection | null> {
   const text = argumentsOf(command);
   const parsed = parseRecipient(text, true, context.settings.hostname);
   if (!parsed.ok) return null;
   const { address } = parsed.value;
   const refused =
     rule &&
-    (parameterRefusal(rule, text) ??
+    (checkParameters(rule, text) ??
       rule.ofRecipient(address) ??
       tooMany(context.rates, rule, 'recipients', facts.peerAddress));
   if (refused) return refused;
@@ -114,7 +114,7 @@ export async function recipientRefusal(
   const isElsewhere = context.recipients.isOurs(domain) === false && domain !== context.settings.hostname;
   // A stranger's recipient elsewhere is refused anyway.
   if (facts.zone === 'outside' || !isElsewhere || hasRoute(context, address)) return null;
-  return dnsRefusalFor(context, rule, facts.zone, { recipientDomain: domain });
+  return checkDns(context, rule, facts.zone, { recipientDomain: domain });
 }
 
 /**
@@ -128,19 +128,19 @@ const isPrivate = peersIn([
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
-async function dnsRefusalFor(
-  { door, dns }: ReceiveContext,
+async function checkDns(
+  { policy, dns }: ReceiveContext,
   rule: CompiledRule | null,
   zone: SessionFacts['zone'],
   about: Partial<Record<DnsCheck, string>>,
-): Promise<Refusal | null> {
-  const { dns: all = {} } = door.current().limits;
+): Promise<Rejection | null> {
+  const { dns: all = {} } = policy.current().limits;
   // Our own servers have seldom a name in public DNS: only a rule asks for it.
   const forAll = zone === 'outside' ? all : { recipientDomain: all.recipientDomain };
-  const asked = checksOf(rule?.rule.dns, forAll).filter(([check]) => about[check] !== undefined);
-  const answers = await Promise.all(asked.map(([check]) => dns.ask(check, about[check] ?? '')));
-  const wrong = asked.find((_, i) => answers[i] === 'no');
-  return wrong ? dnsRefusal(...wrong) : null;
+  const checks = checksOf(rule?.rule.dns, forAll).filter(([check]) => about[check] !== undefined);
+  const answers = await Promise.all(checks.map(([check]) => dns.ask(check, about[check] ?? '')));
+  const wrong = checks.find((_, i) => answers[i] === 'no');
+  return wrong ? dnsRejection(...wrong) : null;
 }
 
 const tables = new WeakMap<object, RouteOf>();
@@ -148,7 +148,7 @@ const tables = new WeakMap<object, RouteOf>();
 /** A domain of its own in the mailer table need not be in DNS. */
 function hasRoute({ settings }: ReceiveContext, address: string): boolean {
   const { routes } = settings.send;
-  const routeOf = tables.get(routes) ?? routesBy(routes.filter(({ domain }) => domain !== '*'));
+  const routeOf = tables.get(routes) ?? createRouter(routes.filter(({ domain }) => domain !== '*'));
   tables.set(routes, routeOf);
   return routeOf(address, false).way.kind === 'host';
 }
@@ -165,11 +165,11 @@ const PARAMETERS: readonly (readonly [extension: string, parameter: RegExp])[] =
   ['AUTH', /^AUTH=/i],
 ];
 
-function parameterRefusal({ without }: CompiledRule, text: string): Refusal | null {
+function checkParameters({ without }: CompiledRule, text: string): Rejection | null {
   if (without.size === 0) return null;
   const words = text.slice(text.lastIndexOf('>') + 1).split(' ');
   const isMissing = PARAMETERS.some(
     ([extension, parameter]) => without.has(extension) && words.some((word) => parameter.test(word)),
   );
-  return isMissing ? DOOR_REFUSALS.parameter : null;
+  return isMissing ? POLICY_REJECTIONS.parameter : null;
 }

@@ -22,7 +22,7 @@ const policyFile = z.object({
   ownRules: z.array(z.object({ domains: z.array(z.string()), ruled: z.array(z.string()) })).default([]),
 });
 
-interface Told {
+interface Snapshot {
   readonly domains: readonly string[];
   readonly checks: ReadonlyMap<string, RecipientCheck>;
   readonly people: ReadonlySet<string>;
@@ -46,14 +46,14 @@ export function recipientPolicyFrom(
   layout: Pick<Layout, 'receivePolicy' | 'receivePolicyUntil' | 'policyUntilSocket'>,
   log: Log,
 ): RecipientPolicy {
-  const current = publishedFile(layout.receivePolicy, toldBy, log);
-  let asking: Promise<string | null> | null = null; // One question for all who wait.
+  const current = publishedFile(layout.receivePolicy, parseSnapshot, log);
+  let pending: Promise<string | null> | null = null; // One question for all who wait.
   return {
     async isAllKnown() {
-      asking ??= readValue(layout.policyUntilSocket).finally(() => {
-        asking = null;
+      pending ??= readValue(layout.policyUntilSocket).finally(() => {
+        pending = null;
       });
-      const untilMs = Number(await asking);
+      const untilMs = Number(await pending);
       current(0);
       return Date.now() < untilMs || readTextIfExists(layout.receivePolicyUntil) === null;
     },
@@ -73,7 +73,7 @@ export function recipientPolicyFrom(
       const check = checks.get(domain);
       if (check === 'mail-server') return 'ask';
       if (check !== 'people') return 'known';
-      const isUser = (one: string): boolean => people.has(one) || people.has(one.replace(/\+[^@]*@/, '@'));
+      const isUser = (item: string): boolean => people.has(item) || people.has(item.replace(/\+[^@]*@/, '@'));
       if (isUser(lower) || BATV_FORMS.some((form) => isUser(lower.replace(form, '$1')))) return 'known';
       // These are not users, so only the mail server can tell: the return address of a forwarded message, and abuse (RFC 2142).
       return isRewrittenSender(lower) || lower.slice(0, at) === 'abuse' ? 'ask' : 'unknown';
@@ -88,7 +88,7 @@ const BATV_FORMS = [
   /^prvs=([^@]+)[/=][^/=@]+(?=@)/,
 ];
 
-const NOTHING: Told = {
+const NOTHING: Snapshot = {
   domains: [],
   checks: new Map(),
   people: new Set(),
@@ -96,7 +96,7 @@ const NOTHING: Told = {
   ownRules: new Map(),
 };
 
-function toldBy(text: string): Told {
+function parseSnapshot(text: string): Snapshot {
   const { domains, checks, people, ruled, ownRules } = policyFile.parse(JSON.parse(text));
   return {
     domains,

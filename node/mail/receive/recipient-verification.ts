@@ -8,89 +8,95 @@
  */
 
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
-import type { QuestionSession } from '#node/mail/smtp-client/probe-session.ts';
+import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { CloudPeer } from './cloud/cloud-servers.ts';
 
-export type MailServerAnswer = 'taken' | 'refused' | 'unsure';
+export type VerificationResult = 'taken' | 'refused' | 'unsure';
 
-export interface MailServerQuestion {
-  ask(address: string): Promise<MailServerAnswer>;
+export interface RecipientVerifier {
+  ask(address: string): Promise<VerificationResult>;
   close(): void;
 }
 
-const ANSWER_MS = 15_000; // Some milliseconds, but Exchange delays what it refuses by 5 s. The client waits meanwhile.
+const TIMEOUT_MS = 15_000; // Some milliseconds, but Exchange delays what it refuses by 5 s. The client waits meanwhile.
 const QUEUED_MS_MAX = 5000; // Behind others who try many names: real mail must not wait for each of them.
-const REST_MS = 30_000; // After a failure nobody is asked for so long: the mail would wait for each recipient again.
+const BACKOFF_MS = 30_000; // After a failure nobody is asked for so long: the mail would wait for each recipient again.
 const IDLE_MS = 20_000; // Servers close a silent session after minutes.
-const TAKEN_FOR_MS = 3_600_000;
-const REFUSED_FOR_MS = 60_000; // A mailbox that was just made gets mail after a minute.
-const REMEMBERED_MAX = 50_000;
+const POSITIVE_TTL_MS = 3_600_000;
+const NEGATIVE_TTL_MS = 60_000; // A mailbox that was just made gets mail after a minute.
+const CACHE_ENTRIES_MAX = 50_000;
 
 /** One server: questions go to it one after the other. */
 interface Server {
-  session: QuestionSession | null;
+  session: ProbeSession | null;
   last: Promise<unknown>;
   restUntilMs: number;
   idle: NodeJS.Timeout | undefined;
 }
 
-export function mailServerQuestion(
+export function recipientVerifier(
   { send, hostname }: Settings,
   cloudPeers: () => readonly CloudPeer[],
   log: Log,
-): MailServerQuestion {
-  const remembered = boundedCache<MailServerAnswer>(REMEMBERED_MAX);
+): RecipientVerifier {
+  const cache = boundedCache<VerificationResult>(CACHE_ENTRIES_MAX);
   const servers = new Map<string, Server>();
   let route: RouteOf | null = null;
 
-  async function ask(address: string): Promise<MailServerAnswer> {
+  async function ask(address: string): Promise<VerificationResult> {
     const key = address.toLowerCase();
-    const known = remembered.get(key);
+    const known = cache.get(key);
     if (known) return known;
-    const { routesBy } = await import('#node/mail/routing/mailer-table.ts');
+    const { createRouter: routesBy } = await import('#node/mail/routing/mailer-table.ts');
     route ??= routesBy(send.routes);
     const spec = cloudRoute(cloudPeers(), key) ?? route(address, false);
     // Without a row in the mailer table the MX of our own domain decides, which is where strangers send: this gateway.
     if (spec.way.kind === 'mx' && !spec.way.isNamed) return 'unsure';
     const server = serverOf(spec.key);
     if (performance.now() < server.restUntilMs) return 'unsure';
-    const askedAtMs = performance.now();
-    const asking = server.last.then(() =>
-      performance.now() - askedAtMs > QUEUED_MS_MAX ? 'unsure' : inTurn(server, spec, address),
+    const queuedAtMs = performance.now();
+    const pending = server.last.then(() =>
+      performance.now() - queuedAtMs > QUEUED_MS_MAX ? 'unsure' : whenFree(server, spec, address),
     );
-    server.last = asking;
-    const answer = await asking;
+    server.last = pending;
+    const answer = await pending;
     if (answer !== 'unsure')
-      remembered.set(key, answer, { ttl: answer === 'taken' ? TAKEN_FOR_MS : REFUSED_FOR_MS });
+      cache.set(key, answer, { ttl: answer === 'taken' ? POSITIVE_TTL_MS : NEGATIVE_TTL_MS });
     return answer;
   }
 
   function serverOf(key: string): Server {
     const known = servers.get(key);
     if (known) return known;
-    const made: Server = { session: null, last: Promise.resolve(), restUntilMs: 0, idle: undefined };
-    servers.set(key, made);
-    return made;
+    const result: Server = { session: null, last: Promise.resolve(), restUntilMs: 0, idle: undefined };
+    servers.set(key, result);
+    return result;
   }
 
-  async function inTurn(server: Server, spec: DestinationSpec, address: string): Promise<MailServerAnswer> {
+  async function whenFree(
+    server: Server,
+    spec: DestinationSpec,
+    address: string,
+  ): Promise<VerificationResult> {
     if (performance.now() < server.restUntilMs) return 'unsure'; // It failed while this one waited.
     clearTimeout(server.idle);
-    const late = setTimeout(() => server.session?.close(), ANSWER_MS);
+    const late = setTimeout(() => server.session?.close(), TIMEOUT_MS);
     try {
-      const { openQuestionSession } = await import('#node/mail/smtp-client/probe-session.ts');
+      const { openProbeSession: openQuestionSession } = await import(
+        '#node/mail/smtp-client/probe-session.ts'
+      );
       if (!server.session?.isQuiet) {
         server.session?.close();
-        server.session = await openQuestionSession(spec, hostname, send, ANSWER_MS);
+        server.session = await openQuestionSession(spec, hostname, send, TIMEOUT_MS);
       }
-      return await askIn(server.session, address, hostname);
+      return await probe(server.session, address, hostname);
     } catch (error) {
       server.session?.close();
       server.session = null;
-      server.restUntilMs = performance.now() + REST_MS;
+      server.restUntilMs = performance.now() + BACKOFF_MS;
       log.warn({ server: spec.key, error: (error as Error).message }, 'mail server not asked for recipients');
       return 'unsure';
     } finally {
@@ -128,20 +134,20 @@ function cloudRoute(clouds: readonly CloudPeer[], address: string): DestinationS
  * brings: `550 relay not permitted`. So it counts when the address is refused to a real sender, too, and postmaster is
  * taken, whom every server must know (RFC 5321 §4.5.1).
  */
-async function askIn(session: QuestionSession, address: string, hostname: string): Promise<MailServerAnswer> {
+async function probe(session: ProbeSession, address: string, hostname: string): Promise<VerificationResult> {
   const [first = ''] = await repliesTo(session, '', [address]);
-  if (answerOf(first) !== 'refused' || ENHANCED.test(first)) return answerOf(first);
+  if (resultOf(first) !== 'refused' || ENHANCED.test(first)) return resultOf(first);
   const postmaster = `postmaster${address.slice(address.lastIndexOf('@'))}`;
   const [again = '', control = ''] = await repliesTo(session, `postmaster@${hostname}`, [
     address,
     postmaster,
   ]);
-  return control.startsWith('2') ? answerOf(again) : 'unsure';
+  return control.startsWith('2') ? resultOf(again) : 'unsure';
 }
 
 /** What is said to each recipient; nothing when the sender is refused. */
 async function repliesTo(
-  session: QuestionSession,
+  session: ProbeSession,
   sender: string,
   recipients: readonly string[],
 ): Promise<string[]> {
@@ -157,7 +163,7 @@ async function repliesTo(
 const ENHANCED = /^5\d\d[ -]5\.(\d{1,3})\.(\d{1,3})\b/;
 
 /** RFC 5321 §4.2.3 and, where it is given, the enhanced code (RFC 3463 §3.2, §3.3): only what speaks of the address counts. */
-export function answerOf(reply: string): MailServerAnswer {
+export function resultOf(reply: string): VerificationResult {
   if (reply.startsWith('2')) return 'taken';
   // Exchange Online's reply for an address that is not in the directory (Directory-Based Edge Blocking).
   if (/^550[ -]5\.4\.1 .*Recipient address rejected/i.test(reply)) return 'refused';

@@ -11,10 +11,10 @@ import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReceiveContext } from './context.ts';
 import { trustedAuthorities } from './devices/client-certificate.ts';
-import { tellTlsProblem } from './devices/device-activity.ts';
-import { connectionRefusal, traceConnection } from './policy-checks.ts';
+import { recordTlsFailure } from './devices/device-activity.ts';
+import { checkConnection, traceConnection } from './policy-checks.ts';
 import { REPLIES, type Reply } from './replies.ts';
-import { type Entrance, ReceiveSession } from './session.ts';
+import { type Admission, ReceiveSession } from './session.ts';
 
 export type ListenerSettings = Settings['receive']['listeners'][number] & {
   readonly forDevices?: boolean;
@@ -96,7 +96,7 @@ export class ReceiveServer extends SMTPServer {
     this.#isAllowed = listener.peers.length === 0 ? () => true : peersIn(listener.peers);
     this.on('error', (error) => {
       context.log.debug({ error: error.message }, 'session error');
-      if (listener.forDevices) tellTlsProblem(error, context.inside.marks);
+      if (listener.forDevices) recordTlsFailure(error, context.deviceAccess.marks);
     });
   }
 
@@ -128,18 +128,23 @@ export class ReceiveServer extends SMTPServer {
   override connect(socket: Socket | TLSSocket, options?: SMTPConnectionOptions | null): void {
     this.#askForCertificates();
     const peer = peerOf(socket);
-    const visit = { peer, listener: this.#listener.name, ...localEnd(socket) };
-    const refusal = this.#refusalFor(peer) ?? connectionRefusal(this.#context, visit);
+    const connection = { peer, listener: this.#listener.name, ...localEnd(socket) };
+    const refusal = this.#refusalFor(peer) ?? checkConnection(this.#context, connection);
     if (!this.#isAllowed(peer))
-      traceConnection(this.#context, visit, REPLIES.peerRefused, 'sealgate.yaml: peers of this listener');
+      traceConnection(
+        this.#context,
+        connection,
+        REPLIES.peerRefused,
+        'sealgate.yaml: peers of this listener',
+      );
     if (refusal !== null) {
       refuse(socket, refusal);
       return;
     }
     let counted = peer;
     this.#peers.add(peer, 1);
-    const entrance: Entrance = {
-      visit,
+    const admission: Admission = {
+      visit: connection,
       isNamedPeer: (address) => this.#listener.peers.length > 0 && this.#isAllowed(address),
       countAs: (other) => {
         this.#peers.add(counted, -1);
@@ -152,7 +157,7 @@ export class ReceiveServer extends SMTPServer {
     };
     this.options.socketTimeout = this.#context.settings.receive.idleTimeoutMs;
     const listener = { ...this.#listener, offersTls: this.secureContext.has('*') };
-    const session = new ReceiveSession(this, socket, options, this.#context, listener, entrance);
+    const session = new ReceiveSession(this, socket, options, this.#context, listener, admission);
     this.connections.add(session);
     session.on('error', (error) => this._onError(error));
     session.init();
@@ -185,7 +190,7 @@ export class ReceiveServer extends SMTPServer {
     if (!this.#isAllowed(peer)) return REPLIES.peerRefused;
     if (this.#context.isStopping()) return REPLIES.stopping;
     if (this.#context.spool.stateFor(0) === 'broken') return REPLIES.notAccepting;
-    if (!this.#context.takesMail() || !this.#context.secondCopy.accepting()) return REPLIES.notAccepting;
+    if (!this.#context.acceptsMail() || !this.#context.secondCopy.accepting()) return REPLIES.notAccepting;
     const isFull = this.#peers.total >= connectionsMax || this.#peers.of(peer) >= connectionsPerPeerMax;
     return isFull ? REPLIES.tooManyConnections : null;
   }

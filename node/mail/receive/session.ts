@@ -19,24 +19,24 @@ import { SMTPConnection, type SMTPConnectionOptions } from 'smtp-server/lib/smtp
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import type { ClientCertificate, SessionFacts, Zone } from '#domain/formats/smtp/envelope.ts';
-import type { CompiledRule, Visit } from '#domain/mail/connection-rules/compiled-rules.ts';
-import { DOOR_REFUSALS, type Refusal } from '#domain/mail/connection-rules/rejections.ts';
+import type { ClientConnection, CompiledRule } from '#domain/mail/connection-rules/compiled-rules.ts';
+import { POLICY_REJECTIONS, type Rejection } from '#domain/mail/connection-rules/rejections.ts';
 import { CommandStream } from './command-stream.ts';
 import { heloOf, isPathCommand, withoutEndSpace, withStandardPath } from './command-syntax.ts';
-import type { ToldDoor } from './connection-policy/policy-file.ts';
+import type { PublishedPolicy } from './connection-policy/policy-file.ts';
 import { SessionLog } from './connection-policy/session-log.ts';
 import { type NamedClient, readXclient, XCLIENT_ATTRIBUTES } from './connection-policy/xclient.ts';
 import type { ReceiveContext } from './context.ts';
 import { clientCertificateOf } from './devices/client-certificate.ts';
-import type { WhyRefused } from './devices/device-activity.ts';
-import { counting, type ToldDevice } from './devices/device-registry.ts';
+import type { RejectionReason } from './devices/device-activity.ts';
+import { type RegisteredDevice, validVerifiers } from './devices/device-registry.ts';
 import { type Exchange, exchangeOf, MECHANISMS, type Mechanism } from './devices/sasl.ts';
-import type { HeaderJudge, MailIntake } from './incoming-message.ts';
+import type { HeaderCheck, IncomingMessage } from './incoming-message.ts';
 import { mayRequireTls, offeredExtensions, parseMail, withoutAuthParameter } from './mail-command.ts';
 import { MessageTransfer } from './message-transfer.ts';
-import { connectionRefusal, type Judged, mailRefusal, recipientRefusal } from './policy-checks.ts';
+import { checkConnection, checkMailFrom, checkRcptTo, type PolicyInput } from './policy-checks.ts';
 import { REPLIES, type Reply } from './replies.ts';
-import { Transaction, traceRefusal } from './transaction.ts';
+import { Transaction, traceRejection } from './transaction.ts';
 
 const ERRORS_MAX = 20; // Since the last mail taken, as Postfix: no real client makes more, a dictionary attack does.
 const HELO_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
@@ -45,11 +45,11 @@ const VERB_CHARS = 4;
 
 type Done = () => void;
 type Facts = Omit<SessionFacts, 'receivedAtMs'>;
-type Proof = { readonly device: ToldDevice; readonly by: NonNullable<SessionFacts['provenBy']> };
+type Proof = { readonly device: RegisteredDevice; readonly by: NonNullable<SessionFacts['provenBy']> };
 
 /** What the server knows of a connection and the session does not. */
-export interface Entrance {
-  readonly visit: Visit;
+export interface Admission {
+  readonly visit: ClientConnection;
   /** The listener takes its peers by address, and this is one of them. */
   isNamedPeer(address: string): boolean;
   /** The connection counts as one of this client from now on; false: it has too many. */
@@ -79,16 +79,16 @@ export class ReceiveSession extends SMTPConnection {
   /** A message could end at LF.LF, which its author may have written: the rest must not start another transaction. */
   #isLastTransaction = false;
   /** Facts of another client, for whom a proxy speaks: he has none of the proofs of this connection. */
-  #speaksFor: Partial<SessionFacts> | null = null;
+  #proxiedFacts: Partial<SessionFacts> | null = null;
   /** The client that a proxy has named with XCLIENT. */
   #client: NamedClient | null = null;
   /** The device that has authenticated. It stays set while the device is disabled, because it may be enabled again. */
-  #signedIn: ToldDevice | null = null;
-  readonly #entrance: Entrance;
+  #signedIn: RegisteredDevice | null = null;
+  readonly #admission: Admission;
   readonly #log: SessionLog | null;
-  #visit: Visit;
+  #connection: ClientConnection;
   /** The connection policy from which `#rule` was chosen. */
-  #told: ToldDoor | null = null;
+  #policy: PublishedPolicy | null = null;
   #rule: CompiledRule | null = null;
 
   constructor(
@@ -97,25 +97,25 @@ export class ReceiveSession extends SMTPConnection {
     options: SMTPConnectionOptions | null | undefined,
     context: ReceiveContext,
     listener: Listener,
-    entrance: Entrance,
+    admission: Admission,
   ) {
     super(server, socket, options);
     this.#context = context;
     this.#listener = listener;
-    this.#entrance = entrance;
-    this.#visit = entrance.visit;
-    const { sessionLog = 'none' } = context.door.current().limits;
+    this.#admission = admission;
+    this.#connection = admission.visit;
+    const { sessionLog = 'none' } = context.policy.current().limits;
     this.#log = sessionLog === 'none' ? null : new SessionLog(context.log, this.id, sessionLog);
     this.#message = new MessageTransfer(context, {
       reply: (reply) => this.#reply(reply),
       close: () => this.close(),
-      divertTo: (taker) => {
-        if (this._parser instanceof CommandStream) this._parser.divertTo(taker);
+      divertTo: (consumer) => {
+        if (this._parser instanceof CommandStream) this._parser.divertTo(consumer);
       },
       setWaiting: (waits) => {
         this._handlerPending = waits; // No idle timeout meanwhile.
       },
-      ended: (intake, reply) => this.#messageEnded(intake, reply),
+      ended: (incoming, reply) => this.#messageEnded(incoming, reply),
     });
   }
 
@@ -223,12 +223,12 @@ export class ReceiveSession extends SMTPConnection {
 
   /** Answers XCLIENT, and commands that the connection rule disables. Returns false for any other command. */
   #interceptByRule(command: Buffer): boolean {
-    const rule = this._upgrading || this._nextHandler ? null : this.#ruleNow();
+    const rule = this._upgrading || this._nextHandler ? null : this.#currentRule();
     if (rule === null) return false;
     const verb = /^[a-z]+/i.exec(command.toString('latin1', 0, 20))?.[0].toUpperCase() ?? '';
-    if (verb === 'XCLIENT' && this.#isProxy(rule)) this.#takeClient(command, rule);
+    if (verb === 'XCLIENT' && this.#isProxy(rule)) this.#applyXclient(command, rule);
     else if (rule.without.has(verb)) {
-      this.#refuse(DOOR_REFUSALS.command, command, rule);
+      this.#refuse(POLICY_REJECTIONS.command, command, rule);
       if (verb === 'BDAT') this.close(); // What follows is message content, not commands.
     } else return false;
     return true;
@@ -237,7 +237,7 @@ export class ReceiveSession extends SMTPConnection {
   #inStandardSyntax(line: Buffer): Buffer {
     if (!isPathCommand(line) || !this.#isLenient) return line;
     // Postfix does not insist on HELO either. A client that has used STARTTLS or XCLIENT knows ESMTP and must greet again.
-    if (!this.secure && this.#speaksFor === null) this.hostNameAppearsAs ||= 'unknown';
+    if (!this.secure && this.#proxiedFacts === null) this.hostNameAppearsAs ||= 'unknown';
     const { settings, recipients } = this.#context;
     return withStandardPath(line, recipients.homeDomain(settings.hostname) ?? settings.hostname);
   }
@@ -256,11 +256,11 @@ export class ReceiveSession extends SMTPConnection {
 
   override _onClose(): void {
     if (!this._closed) {
-      this.#entrance.left();
+      this.#admission.left();
       this.#log?.ended(this.#sessionFacts());
       // A device is not offered AUTH without TLS, and usually disconnects by itself.
       const spokeWithoutTls = !this.secure && !this._upgrading && this.openingCommand !== false;
-      if (this.#isForDevices && spokeWithoutTls) this.#turnedAway(null, 'no-tls');
+      if (this.#isForDevices && spokeWithoutTls) this.#recordRejection(null, 'no-tls');
     }
     // A completely received message is spooled even if the client no longer waits for the reply.
     if (!this._handlerPending) this.#message.cut();
@@ -311,7 +311,7 @@ export class ReceiveSession extends SMTPConnection {
     });
     if (this.#isForDevices && this.secure && this.#signedIn === null)
       all.push(`AUTH ${MECHANISMS.join(' ')}`);
-    const rule = this.#ruleNow();
+    const rule = this.#currentRule();
     if (rule === null) return all;
     const offered = all.filter((line) => !rule.without.has(line.split(' ')[0] ?? ''));
     return this.#isProxy(rule) ? [...offered, `XCLIENT ${XCLIENT_ATTRIBUTES.join(' ')}`] : offered;
@@ -327,23 +327,23 @@ export class ReceiveSession extends SMTPConnection {
 
   /** The connection policy decides first, then the restrictions of a device, then the transaction itself. */
   override handler_MAIL(command: Buffer, callback: Done): void {
-    const judged = this.#transaction ? null : this.#judged();
-    this.#checkPolicy(judged, mailRefusal, command, callback, () => {
+    const input = this.#transaction ? null : this.#policyInput();
+    this.#checkPolicy(input, checkMailFrom, command, callback, () => {
       if (this.#transaction) this.#reply(REPLIES.nestedMail);
       else this.#mailFrom(withoutAuthParameter(command));
-      if (judged?.rule?.rule.received) this.#transaction?.judgeHeaderBy(judgeBy(judged.rule));
+      if (input?.rule?.rule.received) this.#transaction?.addHeaderCheck(receivedCheck(input.rule));
       callback();
     });
   }
 
   #mailFrom(command: Buffer): void {
     const proof = this.#proofIn(this.#connectionFacts());
-    const refusal = this.#whyNoMail(command, proof?.device ?? null);
+    const refusal = this.#checkDevice(command, proof?.device ?? null);
     if (refusal !== null) {
-      traceRefusal(this.#context, this.#sessionFacts(), refusal, command, null);
+      traceRejection(this.#context, this.#sessionFacts(), refusal, command, null);
       this.#reply(refusal);
     } else if (this.#isLastTransaction) this.#reply(REPLIES.oneMessageOnly);
-    else if (!this.#context.takesMail()) this.#reply(REPLIES.notAccepting);
+    else if (!this.#context.acceptsMail()) this.#reply(REPLIES.notAccepting);
     else {
       const requireTls = this.secure && this.#offers().includes('REQUIRETLS');
       const begun = Transaction.begin(command, { requireTls }, this.#sessionFacts(), this.#context);
@@ -352,12 +352,12 @@ export class ReceiveSession extends SMTPConnection {
       // RFC 1845 §5: the offset comes first, so there is no enhanced code.
       if (resumed) this.send(355, `${resumed.offset} is the transaction offset`, false);
       else this.#reply(begun.reply);
-      if (proof) this.#transaction?.judgeHeaderBy(this.#headerJudge(proof));
+      if (proof) this.#transaction?.addHeaderCheck(this.#headerCheck(proof));
     }
   }
 
   override handler_RCPT(command: Buffer, callback: Done): void {
-    this.#checkPolicy(this.#transaction && this.#judged(), recipientRefusal, command, callback, () => {
+    this.#checkPolicy(this.#transaction && this.#policyInput(), checkRcptTo, command, callback, () => {
       if (!this.#transaction) this.#reply(REPLIES.mailFirst);
       else if (this.#message.isOpen) {
         this.#reply(this.#transaction.knows(command) ? REPLIES.recipientOk : REPLIES.messageBegun);
@@ -375,7 +375,8 @@ export class ReceiveSession extends SMTPConnection {
 
   override handler_DATA(command: Buffer, callback: Done): void {
     const missing =
-      this.#missingFor(command.length === 4) ?? (this.#transaction?.isBinary ? REPLIES.binaryByData : null);
+      this.#checkSequence(command.length === 4) ??
+      (this.#transaction?.isBinary ? REPLIES.binaryByData : null);
     if (missing !== null) this.#reply(missing);
     else if (this.#message.isChunked) this.#reply(REPLIES.messageBegun);
     else if (!this.#isPipelined()) {
@@ -389,7 +390,8 @@ export class ReceiveSession extends SMTPConnection {
 
   /** RFC 3030 §2. Found by smtp-server by its name. */
   handler_BDAT(command: Buffer, callback: Done): void {
-    const missing = this.hostNameAppearsAs && this.#helo !== '' ? this.#missingFor(true) : REPLIES.heloFirst;
+    const missing =
+      this.hostNameAppearsAs && this.#helo !== '' ? this.#checkSequence(true) : REPLIES.heloFirst;
     this.#message.takeChunk(command, this.#transaction, missing, callback);
   }
 
@@ -397,22 +399,20 @@ export class ReceiveSession extends SMTPConnection {
   handler_ETRN(command: Buffer, callback: Done): void {
     const refusal = this.hostNameAppearsAs ? REPLIES.nestedMail : REPLIES.heloFirst;
     const isFree = this.hostNameAppearsAs && !this.#transaction;
-    const answer = isFree
-      ? this.#context.startQueue(command, this.#sessionFacts())
-      : Promise.resolve(refusal);
+    const answer = isFree ? this.#context.etrn(command, this.#sessionFacts()) : Promise.resolve(refusal);
     void answer.then((reply) => this.#reply(reply)).then(callback);
   }
 
-  #missingFor(syntaxOk: boolean): Reply | null {
+  #checkSequence(syntaxOk: boolean): Reply | null {
     if (!syntaxOk) return REPLIES.syntax;
     if (!this.#transaction) return REPLIES.mailFirst;
-    if (!this.#message.isOpen && !this.#context.takesMail()) return REPLIES.notAccepting;
+    if (!this.#message.isOpen && !this.#context.acceptsMail()) return REPLIES.notAccepting;
     return this.#transaction.hasRecipients ? null : REPLIES.recipientFirst;
   }
 
-  #messageEnded(intake: MailIntake | null, reply: Reply): void {
+  #messageEnded(incoming: IncomingMessage | null, reply: Reply): void {
     if (reply.code < 300) this.#errors = 0;
-    if (intake) this.#transaction?.traceEnd(intake, reply);
+    if (incoming) this.#transaction?.traceEnd(incoming, reply);
     this._resetSession();
     this.#reply(reply);
     if (this.#context.isStopping()) this.refuseFurther();
@@ -443,7 +443,7 @@ export class ReceiveSession extends SMTPConnection {
       esmtp: this.openingCommand === 'EHLO',
       tls: cipher && { protocol: this.#tlsProtocol ?? cipher.version, cipher: cipher.name },
       authenticatedAs: null,
-      ...(this.#speaksFor ?? (this.#certificate && { clientCertificate: this.#certificate })),
+      ...(this.#proxiedFacts ?? (this.#certificate && { clientCertificate: this.#certificate })),
     };
   }
 
@@ -455,14 +455,14 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   #proofIn({ zone, peerAddress, clientCertificate }: Facts): Proof | null {
-    const { devices } = this.#context.inside;
+    const { devices } = this.#context.deviceAccess;
     if (this.#signedIn !== null) {
       const { name, passwords } = this.#signedIn;
       const device = devices.named(name, peerAddress);
       // As it was then: one that was stolen and changed must not go on in a connection that is kept.
       const isSame = (key: Buffer): boolean =>
         passwords.some(({ verifier }) => verifier.storedKey.equals(key));
-      return device && counting(device).some(({ storedKey }) => isSame(storedKey))
+      return device && validVerifiers(device).some(({ storedKey }) => isSame(storedKey))
         ? { device, by: 'password' }
         : null;
     }
@@ -475,18 +475,18 @@ export class ReceiveSession extends SMTPConnection {
   /** RFC 4954 §4. Found by smtp-server by its name. */
   override handler_AUTH(command: Buffer, callback: Done): void {
     const [, wanted = '', initial, ...more] = command.toString('latin1').split(/ +/);
-    const mechanism = MECHANISMS.find((one) => one === wanted.toUpperCase());
-    const refusal = this.#whyNoSignIn(mechanism, more.length > 0);
+    const mechanism = MECHANISMS.find((item) => item === wanted.toUpperCase());
+    const refusal = this.#checkAuth(mechanism, more.length > 0);
     if (refusal !== null || mechanism === undefined) {
       this.#reply(refusal ?? REPLIES.unknownMechanism);
       callback();
       return;
     }
-    const exchange = exchangeOf(mechanism, this.#context.inside.passwords, this.remoteAddress);
-    void this.#turn(exchange, initial === undefined ? null : Buffer.from(initial), callback);
+    const exchange = exchangeOf(mechanism, this.#context.deviceAccess.passwords, this.remoteAddress);
+    void this.#authStep(exchange, initial === undefined ? null : Buffer.from(initial), callback);
   }
 
-  #whyNoSignIn(mechanism: Mechanism | undefined, isTooLong: boolean): Reply | null {
+  #checkAuth(mechanism: Mechanism | undefined, isTooLong: boolean): Reply | null {
     if (!this.secure) return REPLIES.tlsFirst;
     if (this.#signedIn !== null || this.#transaction) return REPLIES.signedInAlready;
     if (mechanism === undefined) return REPLIES.unknownMechanism;
@@ -494,59 +494,59 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** `said`: as it came, in base64; `=` stands for nothing at all. */
-  async #turn(exchange: Exchange, said: Buffer | null, callback: Done): Promise<void> {
-    const text = said?.toString('latin1') ?? null;
+  async #authStep(exchange: Exchange, response: Buffer | null, callback: Done): Promise<void> {
+    const text = response?.toString('latin1') ?? null;
     if (text === '*') this.#reply(REPLIES.signInGivenUp);
     else if (text !== null && !/^(?:[A-Za-z0-9+/]*={0,2})$/.test(text)) this.#reply(REPLIES.syntax);
     else {
-      const turn = await exchange(text === null ? null : Buffer.from(text, 'base64'));
-      if (turn === 'malformed') this.#reply(REPLIES.syntax);
-      else if ('challenge' in turn) {
-        this._nextHandler = (line, next) => void this.#turn(exchange, line, next);
-        this.send(334, Buffer.from(turn.challenge).toString('base64'), false);
-      } else this.#signInEnded(turn.name, turn.checked);
+      const step = await exchange(text === null ? null : Buffer.from(text, 'base64'));
+      if (step === 'malformed') this.#reply(REPLIES.syntax);
+      else if ('challenge' in step) {
+        this._nextHandler = (line, next) => void this.#authStep(exchange, line, next);
+        this.send(334, Buffer.from(step.challenge).toString('base64'), false);
+      } else this.#finishAuth(step.name, step.checked);
     }
     callback();
   }
 
-  #signInEnded(name: string, checked: ToldDevice | 'wrong' | 'wait'): void {
+  #finishAuth(name: string, checked: RegisteredDevice | 'wrong' | 'wait'): void {
     if (typeof checked !== 'string') {
       this.#signedIn = checked;
       this.#reply(REPLIES.signedIn);
       return;
     }
     const isLocked = checked === 'wait';
-    const { device = null, why } = this.#context.inside.devices.whyNot(name, this.remoteAddress);
-    this.#turnedAway(device, isLocked ? 'locked' : why);
+    const { device = null, why } = this.#context.deviceAccess.devices.whyNot(name, this.remoteAddress);
+    this.#recordRejection(device, isLocked ? 'locked' : why);
     this.#reply(isLocked ? REPLIES.signInLater : REPLIES.wrongPassword);
   }
 
-  #turnedAway(device: Pick<ToldDevice, 'name'> | null, why: WhyRefused, detail = ''): void {
-    const { marks } = this.#context.inside;
+  #recordRejection(device: Pick<RegisteredDevice, 'name'> | null, why: RejectionReason, detail = ''): void {
+    const { marks } = this.#context.deviceAccess;
     marks.refused({ peer: this.remoteAddress, device: device?.name ?? null, why, detail });
   }
 
-  #whyNoMail(command: Buffer, device: ToldDevice | null): Reply | null {
+  #checkDevice(command: Buffer, device: RegisteredDevice | null): Reply | null {
     if (device === null) {
       if (!this.#isForDevices && this.#signedIn === null) return null;
-      if (this.secure && this.#signedIn === null) this.#turnedAway(null, 'no-sign-in');
+      if (this.secure && this.#signedIn === null) this.#recordRejection(null, 'no-sign-in');
       return REPLIES.signInFirst;
     }
     const parsed = parseMail(command.toString('utf8').slice(VERB_CHARS), { requireTls: true });
     if (!parsed.ok) return null; // Refused as everybody's.
     const { sender } = parsed.value;
     if (sender !== null && !device.mayWriteAs(sender)) {
-      this.#turnedAway(device, 'sender', `MAIL FROM ${sender}`);
+      this.#recordRejection(device, 'sender', `MAIL FROM ${sender}`);
       return REPLIES.notYourSender;
     }
-    const brought = this.#context.inside.mails.of(device.name, Date.now());
-    if (device.mailsPerHour === null || brought < device.mailsPerHour) return null;
-    this.#turnedAway(device, 'limit', String(device.mailsPerHour));
+    const submitted = this.#context.deviceAccess.mails.of(device.name, Date.now());
+    if (device.mailsPerHour === null || submitted < device.mailsPerHour) return null;
+    this.#recordRejection(device, 'limit', String(device.mailsPerHour));
     return REPLIES.tooManyMails;
   }
 
   /** The readers of a mail see From, and signatures are made for it. */
-  #headerJudge({ device, by }: Proof): HeaderJudge {
+  #headerCheck({ device, by }: Proof): HeaderCheck {
     return (octets) => {
       const header = parseHeader(octets, 0);
       const from = parseFrom(header?.fields ?? []);
@@ -555,11 +555,11 @@ export class ReceiveSession extends SMTPConnection {
       const isAllowed = from.ok ? device.mayWriteAs(from.address.text) : isMissing;
       // Who may write as anybody may also pass on what is odd.
       if (!isAllowed && !device.mayWriteAs('anybody@anywhere.invalid')) {
-        this.#turnedAway(device, 'sender', `From ${from.ok ? from.address.text : '?'}`);
+        this.#recordRejection(device, 'sender', `From ${from.ok ? from.address.text : '?'}`);
         return REPLIES.notYourSender;
       }
-      this.#context.inside.mails.add(device.name, Date.now());
-      this.#context.inside.marks.brought(device.name, this.remoteAddress, by);
+      this.#context.deviceAccess.mails.add(device.name, Date.now());
+      this.#context.deviceAccess.marks.submitted(device.name, this.remoteAddress, by);
       return null;
     };
   }
@@ -568,30 +568,30 @@ export class ReceiveSession extends SMTPConnection {
 
   /** Calls `proceed` unless the policy rejects the command; synchronously when no policy applies. */
   #checkPolicy(
-    judged: Judged | null,
-    check: typeof mailRefusal,
+    input: PolicyInput | null,
+    check: typeof checkMailFrom,
     command: Buffer,
     callback: Done,
     proceed: () => void,
   ): void {
-    if (judged === null) return void proceed();
-    void check(this.#context, judged, command)
+    if (input === null) return void proceed();
+    void check(this.#context, input, command)
       .catch((error: Error) => {
         this.#context.log.error({ error: error.message }, 'connection policy check failed');
         return REPLIES.localError; // Without a reply the client would wait for minutes.
       })
       .then((refusal) => {
         if (!refusal) return proceed();
-        this.#refuse(refusal, command, judged.rule);
+        this.#refuse(refusal, command, input.rule);
         callback();
       });
   }
 
-  #ruleNow(): CompiledRule | null {
-    const told = this.#context.door.current();
-    if (told !== this.#told) {
-      this.#told = told;
-      this.#rule = told.ruleFor?.(this.#visit) ?? null;
+  #currentRule(): CompiledRule | null {
+    const policy = this.#context.policy.current();
+    if (policy !== this.#policy) {
+      this.#policy = policy;
+      this.#rule = policy.ruleFor?.(this.#connection) ?? null;
     }
     return this.#rule;
   }
@@ -602,17 +602,17 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** Null: nobody has anything to say, as without any rule. */
-  #judged(): Judged | null {
-    const rule = this.#ruleNow();
-    const { dns } = this.#context.door.current().limits;
+  #policyInput(): PolicyInput | null {
+    const rule = this.#currentRule();
+    const { dns } = this.#context.policy.current().limits;
     if (rule === null && dns === undefined) return null;
     return { rule, facts: this.#sessionFacts(), isSecure: this.#hasCurrentTls };
   }
 
-  #refuse(refused: Refusal, command: Buffer, rule: CompiledRule | null): void {
+  #refuse(refused: Rejection, command: Buffer, rule: CompiledRule | null): void {
     const more = rule ? { rule: rule.rule.name } : {};
     const sender = this.#transaction?.sender ?? null;
-    traceRefusal(this.#context, this.#sessionFacts(), refused, command, sender, more);
+    traceRejection(this.#context, this.#sessionFacts(), refused, command, sender, more);
     this.#reply(refused);
   }
 
@@ -620,7 +620,7 @@ export class ReceiveSession extends SMTPConnection {
    * The session begins anew as that of the client. Whether it may say XCLIENT again is up to the rule of its own address: a proxy may pass
    * on what the client says.
    */
-  #takeClient(command: Buffer, { rule }: CompiledRule): void {
+  #applyXclient(command: Buffer, { rule }: CompiledRule): void {
     // Who has signed in speaks for himself: his name must not stick to another client.
     const isLate = this.#transaction !== null || this.#signedIn !== null;
     const named = isLate ? null : readXclient(command.toString('utf8').trimEnd());
@@ -631,22 +631,22 @@ export class ReceiveSession extends SMTPConnection {
     const isNext = named.address !== undefined && this.#client?.address !== undefined;
     const client: NamedClient = isNext ? named : { ...this.#client, ...named }; // Nothing of another client stays.
     this.#client = client;
-    const { peer, localAddress, localPort } = this.#visit;
-    this.#visit = {
-      ...this.#visit,
+    const { peer, localAddress, localPort } = this.#connection;
+    this.#connection = {
+      ...this.#connection,
       peer: client.address === undefined ? peer : (client.address ?? 'unknown'),
       localAddress: client.localAddress ?? localAddress,
       localPort: client.localPort ?? localPort,
     };
-    this.#told = null;
-    this.remoteAddress = this.#visit.peer;
+    this.#policy = null;
+    this.remoteAddress = this.#connection.peer;
     this.remotePort = client.port ?? this.remotePort;
-    this.localPort = this.#visit.localPort;
-    this.#speaksFor = this.#factsOf(client, rule.xclient === 'login');
+    this.localPort = this.#connection.localPort;
+    this.#proxiedFacts = this.#factsOf(client, rule.xclient === 'login');
     this.hostNameAppearsAs = false; // It has to say EHLO again.
     this.openingCommand = false;
     this._resetSession();
-    this.#greetAnew(named.address !== undefined);
+    this.#greetAgain(named.address !== undefined);
   }
 
   #factsOf(
@@ -654,7 +654,7 @@ export class ReceiveSession extends SMTPConnection {
     believesLogin: boolean,
   ): Partial<SessionFacts> {
     const isOurs = believesLogin && typeof login === 'string';
-    const isNamed = address === undefined || (address !== null && this.#entrance.isNamedPeer(address));
+    const isNamed = address === undefined || (address !== null && this.#admission.isNamedPeer(address));
     return {
       zone: isOurs || (this.#listener.zone === 'inside' && isNamed) ? 'inside' : 'outside',
       authenticatedAs: isOurs ? login : null,
@@ -664,9 +664,9 @@ export class ReceiveSession extends SMTPConnection {
     };
   }
 
-  #greetAnew(isOther: boolean): void {
-    const refused = isOther ? connectionRefusal(this.#context, this.#visit) : null;
-    const full = isOther && !refused && !this.#entrance.countAs(this.#visit.peer);
+  #greetAgain(isOther: boolean): void {
+    const refused = isOther ? checkConnection(this.#context, this.#connection) : null;
+    const full = isOther && !refused && !this.#admission.countAs(this.#connection.peer);
     const reply = refused ?? (full ? REPLIES.tooManyConnections : null);
     if (reply === null) this._sendGreeting();
     else {
@@ -676,8 +676,8 @@ export class ReceiveSession extends SMTPConnection {
   }
 }
 
-const judgeBy =
-  (rule: CompiledRule): HeaderJudge =>
+const receivedCheck =
+  (rule: CompiledRule): HeaderCheck =>
   (header) => {
     const lines = header
       .toString('latin1')

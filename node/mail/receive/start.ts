@@ -22,17 +22,17 @@ import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { cloudPeersFrom } from './cloud/cloud-servers.ts';
-import { doubtTeller } from './cloud/unverified-connections.ts';
-import { dnsQuestions } from './connection-policy/dns-checks.ts';
-import { doorFrom } from './connection-policy/policy-file.ts';
-import { PeerRates } from './connection-policy/rate-limiter.ts';
+import { unverifiedReporter } from './cloud/unverified-connections.ts';
+import { createDnsChecker } from './connection-policy/dns-checks.ts';
+import { openPolicyFile } from './connection-policy/policy-file.ts';
+import { RateLimiter } from './connection-policy/rate-limiter.ts';
 import type { ReceiveContext } from './context.ts';
 import { listenersForDevices } from './device-listeners.ts';
-import { insideOf } from './devices/device-access.ts';
-import { queueStarter } from './etrn.ts';
+import { openDeviceAccess } from './devices/device-access.ts';
+import { etrnHandler } from './etrn.ts';
 import { makesOwnKey } from './permissions.ts';
 import { recipientPolicyFrom } from './recipient-policy.ts';
-import { mailServerQuestion } from './recipient-verification.ts';
+import { recipientVerifier } from './recipient-verification.ts';
 import { PeerCounts, ReceiveServer } from './server.ts';
 
 const COPIES_WAIT_MS = 10_000; // Where nobody is there the listeners open, and say so to each mail.
@@ -45,7 +45,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   for (const folder of [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare]) {
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   }
-  const tellState = stateTeller(layout.trace, log);
+  const writeState = stateWriter(layout.trace, log);
   const shutdown = new ShutdownStack();
   const spool = await SpoolWriter.open({
     incoming: layout.spoolIncoming,
@@ -55,7 +55,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     freeBytesMin: settings.receive.freeBytesMin,
     onBroken: (error) => {
       log.fatal({ error: error.message }, 'spool sync failed: no mail is accepted any more');
-      tellState('broken');
+      writeState('broken');
     },
   });
   const onError = (error: Error): void => log.error({ error: error.message }, 'trace not written');
@@ -64,33 +64,33 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const runLevel = followRunLevel(layout, log);
   const copies = shutdown.add(secondCopy(layout, settings.node, log));
   shutdown.add(spool); // Closed before `copies`, which its last commits need.
-  const inside = insideOf(layout, log);
+  const inside = openDeviceAccess(layout, log);
   shutdown.add(inside.marks);
-  const door = doorFrom(layout, settings, log);
+  const policy = openPolicyFile(layout, settings, log);
   const cloudPeers = cloudPeersFrom(layout.receiveCloud, log);
-  const mailServer = shutdown.add(mailServerQuestion(settings, cloudPeers, log));
+  const verifier = shutdown.add(recipientVerifier(settings, cloudPeers, log));
   const context: ReceiveContext = {
     get settings() {
-      return door.current().settings;
+      return policy.current().settings;
     },
-    door,
-    rates: new PeerRates(),
-    dns: dnsQuestions(settings.fetch.resolver),
+    policy,
+    rates: new RateLimiter(),
+    dns: createDnsChecker(settings.fetch.resolver),
     spool,
     secondCopy: copies,
     journal,
     log,
     recipients: recipientPolicyFrom(layout, log),
-    mailServer,
-    inside,
+    verifier,
+    deviceAccess: inside,
     wantsCertificates: () =>
       inside.devices.wantCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
     cloudPeers,
-    tellDoubt: doubtTeller(layout, log),
+    reportUnverified: unverifiedReporter(layout, log),
     checkpoints: shutdown.add(new Checkpoints()),
-    startQueue: queueStarter(layout.queueQuestions, settings, log),
+    etrn: etrnHandler(layout.queueQuestions, settings, log),
     isStopping: () => stopping,
-    takesMail: () => runLevel() === 'running',
+    acceptsMail: () => runLevel() === 'running',
   };
   const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
   const certificate = await listenerCertificate({ settings, layout, log }, 'receive');
@@ -113,12 +113,12 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
         log.info({}, 'STARTTLS with a certificate of the own authority');
       })
     : certificate.stop;
-  tellState('ready');
+  writeState('ready');
 
   shutdown.add(async () => {
     stopping = true;
     forget();
-    if (spool.stateFor(0) !== 'broken') tellState('stopped');
+    if (spool.stateFor(0) !== 'broken') writeState('stopped');
     for (const server of servers) server.server.close();
     const sessions = servers.flatMap((server) => [...server.sessions()]);
     for (const session of sessions) if (!session.receivesMessage) session.refuseFurther();
@@ -130,7 +130,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
 };
 
 /** For the health page: `receive.state.json` beside the trace. Under the permission model the folder is there. */
-function stateTeller(folder: string, log: Log): (state: 'ready' | 'broken' | 'stopped') => void {
+function stateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'stopped') => void {
   const path = join(folder, 'receive.state.json');
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   return (state) => {

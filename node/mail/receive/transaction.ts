@@ -5,7 +5,7 @@ import { isUtf8 } from 'node:buffer';
 import type { EnvelopeRecipient, SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import { type CloudConnection, recogniseCloud } from './cloud/cloud-proof.ts';
 import type { ReceiveContext } from './context.ts';
-import type { ClosedTransaction, HeaderJudge, MailIntake } from './incoming-message.ts';
+import type { ClosedTransaction, HeaderCheck, IncomingMessage } from './incoming-message.ts';
 import { type Offer, parseMail, parseRecipient, type Sender } from './mail-command.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
@@ -19,7 +19,7 @@ const TRACED_CHARS_MAX = 300; // Of what was refused; an address has at most 254
 const COMMAND_CHARS = 4;
 
 export class Transaction {
-  readonly #headerJudges: HeaderJudge[] = [];
+  readonly #headerChecks: HeaderCheck[] = [];
   readonly #sender: Sender;
   readonly #session: Facts;
   readonly #context: ReceiveContext;
@@ -49,7 +49,7 @@ export class Transaction {
     const text = utf8(command);
     const parsed =
       text === null ? { ok: false as const, reply: REPLIES.senderSyntax } : parseMail(text, offer);
-    const refused = parsed.ok ? storageRefusal(parsed.value.declaredBytes, context) : parsed.reply;
+    const refused = parsed.ok ? checkStorage(parsed.value.declaredBytes, context) : parsed.reply;
     if (parsed.ok && refused === null) {
       return {
         ok: true,
@@ -58,7 +58,7 @@ export class Transaction {
       };
     }
     const reply = refused!;
-    traceRefusal(context, session, reply, command, null);
+    traceRejection(context, session, reply, command, null);
     return { ok: false, reply };
   }
 
@@ -68,8 +68,8 @@ export class Transaction {
   }
 
   /** Beside those who look at it already. */
-  judgeHeaderBy(judge: HeaderJudge): void {
-    this.#headerJudges.push(judge);
+  addHeaderCheck(check: HeaderCheck): void {
+    this.#headerChecks.push(check);
   }
 
   get hasRecipients(): boolean {
@@ -119,14 +119,14 @@ export class Transaction {
   }
 
   async addRecipient(command: Buffer): Promise<Reply> {
-    const reply = await this.#judge(command);
+    const reply = await this.#checkRecipient(command);
     if (reply.code >= 400) {
-      traceRefusal(this.#context, this.#session, reply, command, this.#sender.sender ?? '');
+      traceRejection(this.#context, this.#session, reply, command, this.#sender.sender ?? '');
     }
     return reply;
   }
 
-  async #judge(command: Buffer): Promise<Reply> {
+  async #checkRecipient(command: Buffer): Promise<Reply> {
     const text = utf8(command);
     if (text === null) return REPLIES.recipientSyntax;
     const { settings } = this.#context;
@@ -162,7 +162,7 @@ export class Transaction {
 
   /** What must be refused now would otherwise come back as a report to a sender who may be forged. */
   async #refusalOf(address: string, isAllKnown = false): Promise<Reply | null> {
-    const { recipients, mailServer } = this.#context;
+    const { recipients, verifier } = this.#context;
     const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
     if (isOurs === null) return REPLIES.localError;
     const known = isOurs ? recipients.judge(address) : 'unknown';
@@ -175,7 +175,7 @@ export class Transaction {
       return (await recipients.isAllKnown()) ? this.#refusalOf(address, true) : REPLIES.notKnownYet;
     if (!isOurs) return REPLIES.relayDenied;
     if (known === 'unknown') return REPLIES.noSuchRecipient;
-    if (known === 'ask' && (await mailServer.ask(address)) === 'refused') return REPLIES.noSuchRecipient;
+    if (known === 'ask' && (await verifier.ask(address)) === 'refused') return REPLIES.noSuchRecipient;
     return null;
   }
 
@@ -189,41 +189,41 @@ export class Transaction {
         ...(this.#peerName && { peerName: this.#peerName }),
         receivedAtMs: Date.now(),
       },
-      headerJudge: judgedByAll(this.#headerJudges),
+      headerCheck: combineChecks(this.#headerChecks),
       ...(this.#cloud && { cloud: { connection: this.#cloud, isProvisional: this.#isProvisional } }),
     };
   }
 
-  traceEnd(intake: MailIntake, reply: Reply): void {
+  traceEnd(incoming: IncomingMessage, reply: Reply): void {
     this.#context.journal.write({
-      ...traced(intake.session, reply, reply.code < 300 ? 'received' : 'refused'),
-      spoolId: intake.spoolId,
+      ...traced(incoming.session, reply, reply.code < 300 ? 'received' : 'refused'),
+      spoolId: incoming.spoolId,
       sender: this.#sender.sender,
       recipients: [...this.#recipients.keys()],
-      sizeBytes: intake.sizeBytes,
+      sizeBytes: incoming.sizeBytes,
     });
   }
 }
 
-function cloudOf(session: Facts, { cloudPeers, tellDoubt }: ReceiveContext): CloudConnection | null {
+function cloudOf(session: Facts, { cloudPeers, reportUnverified }: ReceiveContext): CloudConnection | null {
   const found = recogniseCloud(cloudPeers(), session);
-  if (found.kind === 'doubtful') tellDoubt(found.server, found.problem, session.peerAddress);
+  if (found.kind === 'doubtful') reportUnverified(found.server, found.problem, session.peerAddress);
   return found.kind === 'cloud' ? found.connection : null;
 }
 
 /** The first refusal stands. */
-const judgedByAll =
-  (judges: readonly HeaderJudge[]): HeaderJudge =>
+const combineChecks =
+  (checks: readonly HeaderCheck[]): HeaderCheck =>
   (header) => {
-    for (const judge of judges) {
-      const refused = judge(header);
+    for (const check of checks) {
+      const refused = check(header);
       if (refused !== null) return refused;
     }
     return null;
   };
 
 /** SIZE (RFC 1870 §6) against the limit and against the free space. */
-function storageRefusal(declaredBytes: number, context: ReceiveContext): Reply | null {
+function checkStorage(declaredBytes: number, context: ReceiveContext): Reply | null {
   if (declaredBytes > context.settings.receive.sizeBytesMax) return REPLIES.tooBig;
   const state = context.spool.stateFor(declaredBytes);
   if (state === 'full') return REPLIES.storageFull;
@@ -231,7 +231,7 @@ function storageRefusal(declaredBytes: number, context: ReceiveContext): Reply |
 }
 
 /** What a refused command said, so that an operator can see whose mail it was; `more`: further facts for the trace. */
-export function traceRefusal(
+export function traceRejection(
   context: ReceiveContext,
   session: Facts,
   reply: Reply,
@@ -239,12 +239,12 @@ export function traceRefusal(
   sender: string | null,
   more: object = {},
 ): void {
-  const said = command.toString('utf8').slice(0, TRACED_CHARS_MAX);
+  const text = command.toString('utf8').slice(0, TRACED_CHARS_MAX);
   context.journal.write({
     ...traced(session, reply, 'refused'),
     spoolId: null,
-    sender: sender ?? said,
-    recipients: sender === null ? [] : [said],
+    sender: sender ?? text,
+    recipients: sender === null ? [] : [text],
     sizeBytes: 0,
     ...more,
   });
@@ -268,6 +268,6 @@ function traced(session: Facts, reply: Reply, event: 'received' | 'refused') {
 
 /** Null when the octets are no UTF-8 (RFC 6531 §3.1 allows nothing else beyond ASCII). */
 function utf8(command: Buffer): string | null {
-  const said = command.subarray(COMMAND_CHARS);
-  return isUtf8(said) ? said.toString('utf8') : null;
+  const text = command.subarray(COMMAND_CHARS);
+  return isUtf8(text) ? text.toString('utf8') : null;
 }

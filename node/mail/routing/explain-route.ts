@@ -1,8 +1,8 @@
 /** Why mail for an address takes the way it takes, by the mailer table of this gateway. Pure. */
 import type { Settings } from '#node/platform/config/settings.ts';
-import { domainOf, patienceBy, routesBy, rowFinder, type Way } from './mailer-table.ts';
+import { createRouter, domainOf, type HopTarget, retryPolicyFor, rowFinder } from './mailer-table.ts';
 
-export interface RouteExplained {
+export interface RouteExplanation {
   readonly address: string;
   /** Which row of `send.routes` fits, counted from 1; null: none, so DNS decides. */
   readonly row: number | null;
@@ -25,19 +25,19 @@ export interface RouteExplained {
   readonly lifetimeMs: number;
 }
 
-export function explainRoute({ send }: Pick<Settings, 'send'>, address: string): RouteExplained {
-  const fits = send.routes.flatMap((row, n) => (rowFinder([row])(address) === null ? [] : [n + 1]));
-  const [first = null, ...passedOver] = fits;
-  const spec = routesBy(send.routes)(address, false);
-  const hop = (way: Way, port: number): RouteExplained['hops'][number] =>
+export function explainRoute({ send }: Pick<Settings, 'send'>, address: string): RouteExplanation {
+  const matches = send.routes.flatMap((row, n) => (rowFinder([row])(address) === null ? [] : [n + 1]));
+  const [first = null, ...passedOver] = matches;
+  const spec = createRouter(send.routes)(address, false);
+  const hop = (way: HopTarget, port: number): RouteExplanation['hops'][number] =>
     way.kind === 'host' ? { host: way.host, mx: null, port } : { host: null, mx: way.domain, port };
-  const { retryAfterMs, lifetimeMs } = patienceBy(send)(address);
+  const { retryAfterMs, lifetimeMs } = retryPolicyFor(send)(address);
   return {
     address,
     row: first,
     pattern: first === null ? domainOf(address) : (send.routes[first - 1]?.domain ?? ''),
     passedOver,
-    hops: [hop(spec.way, spec.port), ...(spec.others ?? []).map((one) => hop(one.way, one.port))],
+    hops: [hop(spec.way, spec.port), ...(spec.others ?? []).map((item) => hop(item.way, item.port))],
     takeTurns: spec.spread ?? false,
     tls: spec.tls,
     user: spec.user,

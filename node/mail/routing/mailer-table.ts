@@ -17,7 +17,7 @@ export type WebmailTls = Pick<WebmailRoute, 'fingerprint' | 'identity'>;
 export type RouteRow = Settings['send']['routes'][number];
 
 /** `mx`: the hosts of `domain` are looked up. `isNamed`: an operator chose that domain, as he chooses a host. */
-export type Way =
+export type HopTarget =
   | { readonly kind: 'host'; readonly host: string }
   | { readonly kind: 'mx'; readonly domain: string; readonly isNamed?: boolean };
 
@@ -30,10 +30,10 @@ export interface HopLimits {
 /** One next hop as the scheduler sees it: mails with the same `key` share connections and limits. */
 export interface DestinationSpec {
   readonly key: string;
-  readonly way: Way;
+  readonly way: HopTarget;
   readonly port: number;
   /** Tried when `way` does not answer or defers, in this order; with `spread` all take turns. */
-  readonly others?: readonly { readonly way: Way; readonly port: number }[];
+  readonly others?: readonly { readonly way: HopTarget; readonly port: number }[];
   readonly spread?: boolean;
   readonly tls: TlsLevel;
   readonly user: string | null;
@@ -58,7 +58,7 @@ export interface DestinationSpec {
   readonly notKnown?: string;
 }
 
-export const ignoringDemands = (spec: DestinationSpec): DestinationSpec => ({
+export const ignoringTlsPolicy = (spec: DestinationSpec): DestinationSpec => ({
   ...spec,
   key: `${spec.key}/any`,
   ignoresDemands: true,
@@ -84,7 +84,7 @@ export function domainOf(address: string): string {
 }
 
 /** `domain` of a row, made ready: whether it fits an address whose domain is known. */
-function fitting(pattern: string): (address: string, domain: string) => boolean {
+function compilePattern(pattern: string): (address: string, domain: string) => boolean {
   const wanted = pattern.toLowerCase();
   if (wanted === '*') return () => true;
   if (wanted.includes('@')) {
@@ -100,10 +100,10 @@ function fitting(pattern: string): (address: string, domain: string) => boolean 
 
 /** Finds the row for an address; null: none fits, so DNS decides. */
 export function rowFinder(rows: readonly RouteRow[]): (address: string) => RouteRow | null {
-  const table = rows.map((row) => ({ row, fits: fitting(row.domain) }));
+  const table = rows.map((row) => ({ row, fits: compilePattern(row.domain) }));
   return (address) => {
     const domain = domainOf(address);
-    return table.find(({ fits }) => fits(address, domain))?.row ?? null;
+    return table.find(({ fits: matches }) => matches(address, domain))?.row ?? null;
   };
 }
 
@@ -119,18 +119,18 @@ export type RouteOf = (
 ) => DestinationSpec;
 
 /** Null: no listener takes mail from outside. */
-export function ownDoor({ listeners }: Settings['receive']): DestinationSpec | null {
+export function ownListener({ listeners }: Settings['receive']): DestinationSpec | null {
   // Not one that believes what the gateway in front of it says.
-  const doors = listeners.filter(({ zone, afterGateway }) => zone === 'outside' && !afterGateway);
-  const door = doors.find(({ peers }) => peers.length === 0) ?? doors[0];
-  if (!door) return null;
-  const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[door.address] ?? door.address;
+  const candidates = listeners.filter(({ zone, afterGateway }) => zone === 'outside' && !afterGateway);
+  const listener = candidates.find(({ peers }) => peers.length === 0) ?? candidates[0];
+  if (!listener) return null;
+  const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[listener.address] ?? listener.address;
   const way = { kind: 'host', host } as const;
   // It does not leave the machine, so that no network has to be kept from reading it.
   return {
-    key: `own/${host}:${door.port}`,
+    key: `own/${host}:${listener.port}`,
     way,
-    port: door.port,
+    port: listener.port,
     isOwn: true,
     tls: 'opportunistic',
     user: null,
@@ -139,10 +139,10 @@ export function ownDoor({ listeners }: Settings['receive']): DestinationSpec | n
 }
 
 /** `door`: where mail for another organisation of this cluster comes in again. */
-export function routesBy(rows: readonly RouteRow[], door: DestinationSpec | null = null): RouteOf {
+export function createRouter(rows: readonly RouteRow[], listener: DestinationSpec | null = null): RouteOf {
   const rowOf = rowFinder(rows);
   return (address, requireTls, comesBack = false) => {
-    if (comesBack && door) return door;
+    if (comesBack && listener) return listener;
     const domain = domainOf(address);
     const row = rowOf(address);
     const tls = requireTls ? 'verified' : (row?.tls ?? 'opportunistic');
@@ -158,10 +158,10 @@ function mxOf(domain: string, tls: TlsLevel): DestinationSpec {
 
 function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   const { host, port, otherHosts = [], spread = false, connectionsMax, mailsPerMinute } = row;
-  const way = wayOf(host, domain);
+  const way = targetOf(host, domain);
   const others = otherHosts.flatMap((text) => {
     const read = writtenHop(text);
-    return read === null ? [] : [{ way: wayOf(read.host, domain), port: read.port ?? port }];
+    return read === null ? [] : [{ way: targetOf(read.host, domain), port: read.port ?? port }];
   });
   const hasLimits = connectionsMax !== undefined || mailsPerMinute !== undefined;
   const first =
@@ -185,7 +185,7 @@ function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
 }
 
 /** `mx:*` asks the recipient's own domain, as without any row. */
-function wayOf(host: string, domain: string): Way {
+function targetOf(host: string, domain: string): HopTarget {
   if (!host.startsWith('mx:')) return { kind: 'host', host };
   const named = host.slice('mx:'.length);
   return named === '*' ? { kind: 'mx', domain } : { kind: 'mx', domain: named, isNamed: true };
@@ -209,17 +209,19 @@ export function textPattern(pattern: string): (text: string) => boolean {
   };
 }
 
-export interface Patience {
+export interface RetryPolicy {
   readonly retryAfterMs: readonly number[];
   readonly lifetimeMs: number;
 }
 
-export type PatienceOf = (address: string) => Patience;
+export type RetryPolicyOf = (address: string) => RetryPolicy;
 
 /** How long a recipient's mail is tried, and how often: the row of the mailer table says it, or the settings for all. Pure. */
-export function patienceBy(send: Settings['send']): PatienceOf {
-  const isSaid = send.routes.some((row) => row.retryAfterMs !== undefined || row.lifetimeMs !== undefined);
-  if (!isSaid) return () => send;
+export function retryPolicyFor(send: Settings['send']): RetryPolicyOf {
+  const hasOverrides = send.routes.some(
+    (row) => row.retryAfterMs !== undefined || row.lifetimeMs !== undefined,
+  );
+  if (!hasOverrides) return () => send;
   const rowOf = rowFinder(send.routes);
   return (address) => {
     const row = rowOf(address);

@@ -52,14 +52,14 @@ const NOWHERE: Omit<CloudRoute, 'name'> = {
 };
 
 export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Promise<CloudRoutes> {
-  let ways: readonly CloudRoute[] = [];
+  let routes: readonly CloudRoute[] = [];
   const read = sealedFileReader<CloudFile>(path, openBox);
   const contexts = new Map<string, ConnectionOptions>();
 
   async function run(): Promise<void> {
     const file = await read();
     if (file === 'unchanged') return;
-    ways = file?.servers ?? [];
+    routes = file?.servers ?? [];
     contexts.clear();
   }
 
@@ -74,17 +74,20 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   }
   const { stop } = startJobs(log, [{ name: 'reload cloud routes', intervalMs: POLL_MS, run }]);
 
-  function wayOf(address: string, { cloud }: QueueHeader): { way: CloudRoute; direction: Direction } | null {
+  function routeOf(
+    address: string,
+    { cloud }: QueueHeader,
+  ): { way: CloudRoute; direction: Direction } | null {
     const domain = domainOf(address);
     if (cloud?.test) {
-      const test = ways.find(({ name }) => name === cloud.test?.server);
+      const test = routes.find(({ name }) => name === cloud.test?.server);
       const isMeant = test && routeDigest(test, test.identity?.certificate) === cloud.test.way;
-      const way = isMeant ? test : { ...NOWHERE, name: cloud.test.server };
-      return { way, direction: way.domains.includes(domain) ? 'in' : 'out' };
+      const route = isMeant ? test : { ...NOWHERE, name: cloud.test.server };
+      return { way: route, direction: route.domains.includes(domain) ? 'in' : 'out' };
     }
-    const home = ways.find(({ returns, domains }) => returns && domains.includes(domain));
+    const home = routes.find(({ returns, domains }) => returns && domains.includes(domain));
     if (home) return { way: home, direction: 'in' };
-    const relay = ways.find(({ returns, name }) => returns && name === cloud?.out);
+    const relay = routes.find(({ returns, name }) => returns && name === cloud?.out);
     return relay ? { way: relay, direction: 'out' } : null;
   }
 
@@ -93,37 +96,41 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     if (known) return known;
     const ca = [...getCACertificates('default'), ...(caFile === null ? [] : [readPemFile(caFile)])];
     const own = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
-    const made = { secureContext: createSecureContext({ ...MODERN, ca, ...own }), rejectUnauthorized: true };
-    contexts.set(key, made);
-    return made;
+    const result = {
+      secureContext: createSecureContext({ ...MODERN, ca, ...own }),
+      rejectUnauthorized: true,
+    };
+    contexts.set(key, result);
+    return result;
   }
 
-  function specOf(way: CloudRoute, direction: Direction): DestinationSpec {
-    const host = direction === 'in' ? way.host : way.relayHost;
-    const user = direction === 'out' ? way.user : null;
+  function specOf(route: CloudRoute, direction: Direction): DestinationSpec {
+    const host = direction === 'in' ? route.host : route.relayHost;
+    const user = direction === 'out' ? route.user : null;
     // A new certificate or password has connections of its own, too.
     const identity = createHash('sha256')
-      .update(JSON.stringify([way.identity, user]))
+      .update(JSON.stringify([route.identity, user]))
       .digest('hex');
-    const key = `cloud/${way.name}/${direction}/${host}:${way.port}/${identity.slice(0, 12)}`;
+    const key = `cloud/${route.name}/${direction}/${host}:${route.port}/${identity.slice(0, 12)}`;
     return {
       key,
       way: { kind: 'host', host },
-      port: way.port,
+      port: route.port,
       tls: 'verified',
       user: user?.name ?? null,
       passwordFile: null,
       tenant: {
         password: user?.password ?? '',
-        tlsOptions: tlsOf(way.identity, key),
-        front: (header) => frontOf(ways.find(({ name }) => name === way.name) ?? way, direction, header),
+        tlsOptions: tlsOf(route.identity, key),
+        front: (header) =>
+          markerField(routes.find(({ name }) => name === route.name) ?? route, direction, header),
       },
     };
   }
 
   return {
     before: (others) => (address, requireTls, comesBack, header) => {
-      const found = ways.length === 0 || comesBack || !header ? null : wayOf(address, header);
+      const found = routes.length === 0 || comesBack || !header ? null : routeOf(address, header);
       return found ? specOf(found.way, found.direction) : others(address, requireTls, comesBack, header);
     },
     stop,
@@ -131,7 +138,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
 }
 
 /** By it the customer's rules know that the gateway had the mail, and the gateway itself does, should it come again. */
-function frontOf({ name, words }: CloudRoute, direction: Direction, { cloud }: QueueHeader): Buffer {
+function markerField({ name, words }: CloudRoute, direction: Direction, { cloud }: QueueHeader): Buffer {
   const field = direction === 'in' ? MARKS.incoming : MARKS.outgoing;
   const mark = cloud?.marks[`${direction}/${name}`];
   return Buffer.from(`${field}: ${[...words[direction], ...(mark ? [mark] : [])].join('\r\n ')}\r\n`);

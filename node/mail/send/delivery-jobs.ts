@@ -3,17 +3,17 @@
 import { Readable } from 'node:stream';
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
-import { type Answer, ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { HANDSHAKE_FAILED } from '#node/mail/smtp-client/session-error.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { QueuedForWebmail } from '#node/storage/queue/queue-header.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { isCalledOff, type Round, recipientAt } from './attempts/attempt.ts';
-import { carryMail } from './attempts/transmit.ts';
-import type { Job, Turn } from './destinations/destination.ts';
+import { type Attempt, isCancelledOrHeld, recipientAt } from './attempts/attempt.ts';
+import { transmitMail } from './attempts/transmit.ts';
+import type { Job, Slot } from './destinations/destination.ts';
 import type { OpenBox } from './queue/queue-key.ts';
-import { type OpenMail, openMail } from './queue/queued-message.ts';
+import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
 import type { Settlement } from './settlement.ts';
 
 const HELD_BYTES_MAX = 32 * 1024 * 1024; // Contents of waiting mails; beyond it they are read again at their turn.
@@ -24,7 +24,7 @@ const TAKEN_OVER = { act: 'delete', by: 'cluster' } as const;
 /** A queue id that no mail line has made stands for itself. */
 export const spoolIdOf = (queueId: string): string => spoolIdIn(queueId) ?? queueId;
 
-export interface RoundJobPorts {
+export interface DeliveryJobPorts {
   readonly settlement: Settlement;
   readonly fence: DeliveryFence;
   readonly openBox: OpenBox;
@@ -32,19 +32,19 @@ export interface RoundJobPorts {
   readonly now: () => number;
   readonly log: Log;
   /** One job of the round is over when `answered` is. */
-  readonly finish: (round: Round, answered: Promise<void>) => void;
+  readonly finish: (attempt: Attempt, answered: Promise<void>) => void;
   /** This destination could not be reached. */
   readonly onUnreachable: (key: string) => void;
 }
 
-export interface RoundJobs {
+export interface DeliveryJobs {
   /** May the content stay in memory till its turn? */
   mayKeep(bytes: number): boolean;
   /** `kept`: the content, counted from here on; null: it is read at its turn. */
   jobOf(
-    round: Round,
+    attempt: Attempt,
     indices: readonly number[],
-    kept: OpenMail | null,
+    kept: QueuedMessage | null,
     spec: Pick<DestinationSpec, 'key' | 'tenant'>,
   ): Job;
 }
@@ -54,130 +54,139 @@ interface Progress {
   /** The current server has not answered for them yet. */
   readonly open: Set<number>;
   /** The current server has deferred them. */
-  readonly deferred: Map<number, Answer>;
+  readonly deferred: Map<number, DeliveryResult>;
 }
 
-type JobEnd = Awaited<ReturnType<Job['run']>>;
+type JobResult = Awaited<ReturnType<Job['run']>>;
 
 /** A hosted domain that DNS has no usable server for lacks its route; bouncing would lose its users' mail. */
-function untilRouted({ header }: Round, answer: Answer): Answer {
-  if (header.zone !== 'inside' || header.kind !== 'mail' || answer.status !== '5.1.2') return answer;
-  return ownAnswer('later', '4.4.4', `no route for this domain in the mailer table: ${answer.text}`);
+function untilRouted({ header }: Attempt, result: DeliveryResult): DeliveryResult {
+  if (header.zone !== 'inside' || header.kind !== 'mail' || result.status !== '5.1.2') return result;
+  return localResult('later', '4.4.4', `no route for this domain in the mailer table: ${result.text}`);
 }
 
-export function roundJobs(ports: RoundJobPorts): RoundJobs {
+export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   const { settlement, fence, finish, log } = ports;
   let heldBytes = 0;
 
   function jobOf(
-    round: Round,
+    attempt: Attempt,
     indices: readonly number[],
-    kept: OpenMail | null,
+    kept: QueuedMessage | null,
     { key, tenant }: Pick<DestinationSpec, 'key' | 'tenant'>,
   ): Job {
     heldBytes += kept?.heldBytes ?? 0;
     const release = (): void => {
       heldBytes -= kept?.heldBytes ?? 0;
     };
-    const spoolId = spoolIdOf(round.queueId);
+    const spoolId = spoolIdOf(attempt.queueId);
     const progress: Progress = { open: new Set(indices), deferred: new Map() };
     return {
       mayRun: () => fence.verdict(spoolId) !== 'wait',
-      failedHandshake: indices.some((index) => round.recipients[index]?.answer.startsWith(HANDSHAKE_FAILED)),
-      async run(turn) {
+      failedHandshake: indices.some((index) =>
+        attempt.recipients[index]?.answer.startsWith(HANDSHAKE_FAILED),
+      ),
+      async run(slot) {
         const verdict = fence.verdict(spoolId);
         if (verdict === 'doubtful') fence.countDoubtful();
-        if (verdict === 'drop') round.cancellations = [TAKEN_OVER];
-        if (isCalledOff(round)) finish(round, Promise.resolve());
+        if (verdict === 'drop') attempt.cancellations = [TAKEN_OVER];
+        if (isCancelledOrHeld(attempt)) finish(attempt, Promise.resolve());
         else {
-          const end = await deliver(round, progress, kept, turn, tenant);
-          if (end !== 'done') return end;
+          const result = await deliver(attempt, progress, kept, slot, tenant);
+          if (result !== 'done') return result;
         }
         release();
         return 'done';
       },
       withdrawn() {
         release();
-        finish(round, Promise.resolve());
+        finish(attempt, Promise.resolve());
       },
       unreachable(given, untilMs) {
         release();
-        const answer = untilRouted(round, given);
-        if (answer.outcome === 'later') {
-          round.unreachable = { key, untilMs };
+        const result = untilRouted(attempt, given);
+        if (result.outcome === 'later') {
+          attempt.unreachable = { key, untilMs };
           ports.onUnreachable(key);
         }
         const left = [...progress.open];
-        const answers = left.map(() => answer);
-        finish(round, settlement.answered(round, left, answers, null));
+        const results = left.map(() => result);
+        finish(attempt, settlement.answered(attempt, left, results, null));
       },
     };
   }
 
   async function deliver(
-    round: Round,
+    attempt: Attempt,
     progress: Progress,
-    kept: OpenMail | null,
-    turn: Turn,
+    kept: QueuedMessage | null,
+    slot: Slot,
     tenant: DestinationSpec['tenant'],
-  ): Promise<JobEnd> {
-    const mail = kept ?? (await reopen(round));
+  ): Promise<JobResult> {
+    const mail = kept ?? (await reopen(attempt));
     if (mail === 'later') {
       const left = [...progress.open];
-      const answers = left.map(() => ownAnswer('later', '4.3.0', 'queued mail cannot be read now'));
-      finish(round, settlement.answered(round, left, answers, null));
+      const results = left.map(() => localResult('later', '4.3.0', 'queued mail cannot be read now'));
+      finish(attempt, settlement.answered(attempt, left, results, null));
       return 'done';
     }
-    const { webmail } = round.header;
-    const told = mail && tenant ? withPrefix(mail, tenant.front(round.header)) : mail;
-    const sent = told && webmail ? packedMail(told, webmail) : told;
-    const end = sent === null ? 'unreadable' : await carry(round, progress, turn, sent);
+    const { webmail } = attempt.header;
+    const marked = mail && tenant ? withPrefix(mail, tenant.front(attempt.header)) : mail;
+    const sent = marked && webmail ? packedMail(marked, webmail) : marked;
+    const end = sent === null ? 'unreadable' : await transmit(attempt, progress, slot, sent);
     if (end === 'unreadable') {
-      round.unreadable = true;
-      round.lastAnswer = DAMAGED;
-      log.error({ queueId: round.queueId }, 'queued mail is damaged, held');
-      finish(round, Promise.resolve());
+      attempt.unreadable = true;
+      attempt.lastAnswer = DAMAGED;
+      log.error({ queueId: attempt.queueId }, 'queued mail is damaged, held');
+      finish(attempt, Promise.resolve());
       return 'done';
     }
     return end;
   }
 
-  async function carry(
-    round: Round,
+  async function transmit(
+    attempt: Attempt,
     { open, deferred }: Progress,
-    { link, isFresh, heard, triesNext }: Turn,
-    mail: OpenMail,
-  ): Promise<JobEnd | 'unreadable'> {
+    { link: connection, isFresh, onResults: heard, triesNext }: Slot,
+    mail: QueuedMessage,
+  ): Promise<JobResult | 'unreadable'> {
     const indices = [...open];
-    const recipients = indices.map((index) => recipientAt(round, index));
+    const recipients = indices.map((index) => recipientAt(attempt, index));
     let last = Promise.resolve(); // The link goes on with the next mail while the end of this one is marked.
-    let goesOn = false;
-    const end = await carryMail(link, isFresh, mail, recipients, async (places, answers, more) => {
-      const settled = places.map((place) => indices[place] as number);
-      heard(answers);
-      for (const [n, index] of settled.entries()) {
-        open.delete(index);
-        if (answers[n]?.outcome === 'later') deferred.set(index, answers[n]);
-      }
-      goesOn = !more && deferred.size > 0 && !isCalledOff(round) && triesNext([...deferred.values()]);
-      const marked = settlement.answered(round, settled, answers, link, more || goesOn);
-      if (more || goesOn) await marked;
-      else last = marked;
-    });
+    let triesNextServer = false;
+    const result = await transmitMail(
+      connection,
+      isFresh,
+      mail,
+      recipients,
+      async (places, results, more) => {
+        const settled = places.map((place) => indices[place] as number);
+        heard(results);
+        for (const [n, index] of settled.entries()) {
+          open.delete(index);
+          if (results[n]?.outcome === 'later') deferred.set(index, results[n]);
+        }
+        triesNextServer =
+          !more && deferred.size > 0 && !isCancelledOrHeld(attempt) && triesNext([...deferred.values()]);
+        const marked = settlement.answered(attempt, settled, results, connection, more || triesNextServer);
+        if (more || triesNextServer) await marked;
+        else last = marked;
+      },
+    );
     mail.close();
-    if (goesOn) {
+    if (triesNextServer) {
       for (const index of deferred.keys()) open.add(index);
       deferred.clear();
       return 'next';
     }
-    if (end === 'done') finish(round, last);
-    return end;
+    if (result === 'done') finish(attempt, last);
+    return result;
   }
 
   /** null: damaged; `later`: out of descriptors, a bad disk. */
-  async function reopen({ queueId }: Round): Promise<OpenMail | 'later' | null> {
+  async function reopen({ queueId }: Attempt): Promise<QueuedMessage | 'later' | null> {
     try {
-      return await openMail(ports.pathOf(queueId), ports.openBox);
+      return await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
     } catch (error) {
       if (error instanceof SealedFileError) return null;
       log.error({ queueId, error: (error as Error).message }, 'queued mail cannot be opened');
@@ -189,7 +198,7 @@ export function roundJobs(ports: RoundJobPorts): RoundJobs {
 }
 
 /** The form that a webmail server takes: length and JSON of the delivery, then the sealed message. The queued header fields stay here. */
-function packedMail(mail: OpenMail, { delivery, headerBytes }: QueuedForWebmail): OpenMail {
+function packedMail(mail: QueuedMessage, { delivery, headerBytes }: QueuedForWebmail): QueuedMessage {
   const json = Buffer.from(JSON.stringify(delivery));
   const length = Buffer.alloc(4);
   length.writeUInt32BE(json.length);
@@ -197,7 +206,7 @@ function packedMail(mail: OpenMail, { delivery, headerBytes }: QueuedForWebmail)
 }
 
 /** The message with `prefix` in place of its first `skipBytes`. */
-function withPrefix(mail: OpenMail, prefix: Buffer, skipBytes = 0): OpenMail {
+function withPrefix(mail: QueuedMessage, prefix: Buffer, skipBytes = 0): QueuedMessage {
   const growth = prefix.length - skipBytes;
   async function* pieces(content: Readable): AsyncGenerator<Uint8Array> {
     yield prefix;

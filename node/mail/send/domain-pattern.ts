@@ -1,13 +1,13 @@
 /** The domains that an operator, or ETRN, means: `example.org`, or `.example.org` for it and all below it (RFC 1985 §5.3.1). */
 
 import { domainOf } from '#node/mail/routing/mailer-table.ts';
-import type { WaitingMail } from './queue/state-journal.ts';
+import type { DeferredMessage } from './queue/state-journal.ts';
 import { stateOf } from './queue/state-journal.ts';
 
 export interface DomainPattern {
   fits(address: string): boolean;
   /** Somebody in the domain waits for this mail. Cheap for the mails of others. */
-  isWaitedFor(mail: WaitingMail): boolean;
+  isWaitedFor(mail: DeferredMessage): boolean;
 }
 
 export function domainPattern(written: string): DomainPattern {

@@ -5,10 +5,10 @@
  * is out of date is put right at its turn. Whoever makes a mail due earlier than it was has to `note` it.
  */
 import type { DestinationSet } from './destinations/destination-set.ts';
-import type { StateJournal, WaitingMail } from './queue/state-journal.ts';
+import type { DeferredMessage, StateJournal } from './queue/state-journal.ts';
 
 const PAGE_MS = 1000;
-const PAGES_TURNED_MAX = 60; // Beyond it the clock was set, or nobody has looked for long: the calendar is made anew.
+const PAGES_SKIPPED_MAX = 60; // Beyond it the clock was set, or nobody has looked for long: the calendar is made anew.
 
 export interface DuePorts {
   readonly journal: Pick<StateJournal, 'waiting'>;
@@ -17,11 +17,11 @@ export interface DuePorts {
   readonly longestWaitMs: number;
 }
 
-export interface DueMails {
+export interface DueMessages {
   /** Its time may be another one now. */
   note(queueId: string): void;
   /** Held ones whose time is over, at each look until they have left. */
-  expired(nowMs: number): Generator<[string, WaitingMail]>;
+  expired(nowMs: number): Generator<[string, DeferredMessage]>;
   /** In the order they became due, at each look until they have left or have a new time; held ones are left out. */
   due(nowMs: number): Generator<string>;
 }
@@ -35,35 +35,35 @@ interface Parked {
 
 const pageOf = (atMs: number): number => Math.floor(atMs / PAGE_MS);
 
-export function dueMails({ journal, destinations, longestWaitMs }: DuePorts): DueMails {
+export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts): DueMessages {
   const pages = new Map<number, string[]>();
   /** Of this page and those before it. */
-  const ripe = new Set<string>();
-  const ripeHeld = new Set<string>();
+  const ready = new Set<string>();
+  const readyHeld = new Set<string>();
   const parked = new Map<string, Parked>();
   /** Null: nobody has looked yet. */
-  let lookedMs: number | null = null;
+  let checkedMs: number | null = null;
 
   /** A clock that was set back must not make mails wait for years. */
-  function timeOf({ held, heldUntilMs, nextAtMs }: WaitingMail, nowMs: number): number {
+  function timeOf({ held, heldUntilMs, nextAtMs }: DeferredMessage, nowMs: number): number {
     if (held) return heldUntilMs;
     return nextAtMs - nowMs > 2 * longestWaitMs ? nowMs : nextAtMs;
   }
 
   function note(queueId: string): void {
     const mail = journal.waiting.get(queueId);
-    if (!mail || lookedMs === null) return;
-    const page = pageOf(timeOf(mail, lookedMs));
-    if (page <= pageOf(lookedMs)) (mail.held ? ripeHeld : ripe).add(queueId);
+    if (!mail || checkedMs === null) return;
+    const page = pageOf(timeOf(mail, checkedMs));
+    if (page <= pageOf(checkedMs)) (mail.held ? readyHeld : ready).add(queueId);
     else if (pages.has(page)) pages.get(page)?.push(queueId);
     else if (Number.isFinite(page)) pages.set(page, [queueId]);
   }
 
-  function turnTo(nowMs: number): void {
-    const [from, to] = [lookedMs === null ? Number.POSITIVE_INFINITY : pageOf(lookedMs), pageOf(nowMs)];
-    lookedMs = nowMs;
-    if (to < from || to - from > PAGES_TURNED_MAX) {
-      for (const all of [pages, ripe, ripeHeld, parked]) all.clear();
+  function advanceTo(nowMs: number): void {
+    const [from, to] = [checkedMs === null ? Number.POSITIVE_INFINITY : pageOf(checkedMs), pageOf(nowMs)];
+    checkedMs = nowMs;
+    if (to < from || to - from > PAGES_SKIPPED_MAX) {
+      for (const all of [pages, ready, readyHeld, parked]) all.clear();
       for (const queueId of journal.waiting.keys()) note(queueId);
       return;
     }
@@ -74,9 +74,9 @@ export function dueMails({ journal, destinations, longestWaitMs }: DuePorts): Du
   }
 
   /** The mail, when its time has come; one of a later page goes there. */
-  function ripened(queueId: string, from: Set<string>, nowMs: number): WaitingMail | null {
+  function ifDue(queueId: string, from: Set<string>, nowMs: number): DeferredMessage | null {
     const mail = journal.waiting.get(queueId);
-    if (mail?.held === (from === ripeHeld)) {
+    if (mail?.held === (from === readyHeld)) {
       const atMs = timeOf(mail, nowMs);
       if (pageOf(atMs) <= pageOf(nowMs)) return atMs <= nowMs ? mail : null;
     }
@@ -86,12 +86,12 @@ export function dueMails({ journal, destinations, longestWaitMs }: DuePorts): Du
   }
 
   /** Its destination is left alone, or has enough to do: the mail need not be opened to learn that. */
-  function isPutOff(queueId: string, mail: WaitingMail, from: Set<string>, nowMs: number): boolean {
+  function isPostponed(queueId: string, mail: DeferredMessage, from: Set<string>, nowMs: number): boolean {
     const place = mail.unreachable === null ? null : destinations.known(mail.unreachable);
     if (place === null || nowMs >= mail.lookAtMs) return false;
     if (place.suspendedUntilMs > 0) {
       mail.nextAtMs = Math.min(place.suspendedUntilMs, mail.lookAtMs);
-      ripened(queueId, from, nowMs);
+      ifDue(queueId, from, nowMs);
       return true;
     }
     if (!place.isFull) return false;
@@ -105,8 +105,8 @@ export function dueMails({ journal, destinations, longestWaitMs }: DuePorts): Du
 
   function* dueIn(ids: Set<string>, nowMs: number): Generator<string> {
     for (const queueId of ids) {
-      const mail = ripened(queueId, ids, nowMs);
-      if (mail === null || isPutOff(queueId, mail, ids, nowMs)) continue;
+      const mail = ifDue(queueId, ids, nowMs);
+      if (mail === null || isPostponed(queueId, mail, ids, nowMs)) continue;
       mail.nextAtMs = Math.min(mail.nextAtMs, nowMs);
       yield queueId;
     }
@@ -115,20 +115,20 @@ export function dueMails({ journal, destinations, longestWaitMs }: DuePorts): Du
   return {
     note,
     *expired(nowMs) {
-      turnTo(nowMs);
-      for (const queueId of ripeHeld) {
-        const mail = ripened(queueId, ripeHeld, nowMs);
+      advanceTo(nowMs);
+      for (const queueId of readyHeld) {
+        const mail = ifDue(queueId, readyHeld, nowMs);
         if (mail !== null) yield [queueId, mail];
       }
     },
     *due(nowMs) {
-      turnTo(nowMs);
+      advanceTo(nowMs);
       for (const [key, { ids, lookAtMs }] of parked) {
         if (ids.size > 0 && nowMs < lookAtMs) continue;
-        for (const queueId of ids) ripe.add(queueId);
+        for (const queueId of ids) ready.add(queueId);
         parked.delete(key);
       }
-      yield* dueIn(ripe, nowMs);
+      yield* dueIn(ready, nowMs);
       for (const [key, { ids }] of parked) if (!destinations.known(key)?.isFull) yield* dueIn(ids, nowMs);
     },
   };

@@ -7,7 +7,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { CommandOutcome } from '#node/storage/queue/queue-command.ts';
 import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
-import { type Round, stateDuring } from './attempts/attempt.ts';
+import { type Attempt, stateDuring } from './attempts/attempt.ts';
 import { spoolIdOf } from './delivery-jobs.ts';
 import { domainPattern } from './domain-pattern.ts';
 import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
@@ -19,7 +19,7 @@ const TRANSACTION_WAIT_MS = 2000; // Most transactions end sooner, and then the 
 
 export interface MessageCommandPorts {
   readonly journal: StateJournal;
-  readonly scheduler: Pick<Scheduler, 'take' | 'tryNow' | 'register' | 'roundOf' | 'idle'>;
+  readonly scheduler: Pick<Scheduler, 'take' | 'tryNow' | 'register' | 'attemptOf' | 'idle'>;
   readonly settlement: Pick<Settlement, 'removed'>;
   readonly trace: SendTrace;
   readonly now: () => number;
@@ -42,13 +42,13 @@ export async function applyCommand(
   const { journal, scheduler, now } = ports;
   const { act, domain, by, reason = '' } = command;
   await scheduler.register(queueId);
-  while (scheduler.roundOf(queueId)?.openJobs === 0) await scheduler.idle(queueId); // Its end is being written.
+  while (scheduler.attemptOf(queueId)?.openJobs === 0) await scheduler.idle(queueId); // Its end is being written.
   const entry = journal.waiting.get(queueId);
   if (!entry) return { outcome: 'too-late' };
 
-  const round = scheduler.roundOf(queueId);
+  const attempt = scheduler.attemptOf(queueId);
   // A held report expires, but not one that an operator has decided on.
-  const { heldUntilMs: _, ...state } = round ? stateDuring(round, now()) : stateOf(entry);
+  const { heldUntilMs: _, ...state } = attempt ? stateDuring(attempt, now()) : stateOf(entry);
   const waiting = waitingIn(state);
   const concerned = domain === undefined ? waiting : waiting.filter(domainPattern(domain).fits);
   const trace = (event: SendTraceRecord['event']): void => {
@@ -60,15 +60,15 @@ export async function applyCommand(
 
   if (act === 'retry' || act === 'release') {
     trace('released');
-    if (round) round.held = false;
+    if (attempt) attempt.held = false;
     if (state.held) await journal.put({ ...state, held: false, nextAtMs: now() });
     scheduler.tryNow(queueId);
     return { outcome: 'done' };
   }
-  if (round && concerned.length === 0) return { outcome: 'too-late' };
+  if (attempt && concerned.length === 0) return { outcome: 'too-late' };
   if (act === 'return' && state.recipients.length === 0) return { outcome: 'unreadable' };
   if (act === 'return' && (state.kind !== 'mail' || state.sender === null)) return { outcome: 'no-sender' };
-  if (act === 'delete' && !round && concerned.length === waiting.length) {
+  if (act === 'delete' && !attempt && concerned.length === waiting.length) {
     trace('removed'); // It need not be opened, so this also works for a damaged file.
     await ports.settlement.removed(queueId);
     return { outcome: 'done' };
@@ -80,14 +80,14 @@ export async function applyCommand(
       ? { held: true }
       : { cancellations: [...(state.cancellations ?? []), { ...command, act }] };
   const written = journal.put({ ...state, ...change });
-  if (round) {
-    Object.assign(round, change);
-    for (const withdraw of round.withdrawals) withdraw();
+  if (attempt) {
+    Object.assign(attempt, change);
+    for (const withdraw of attempt.withdrawals) withdraw();
   } else if (act !== 'hold') scheduler.take(queueId, false);
   const ended = scheduler.idle(queueId);
   await written;
-  if (act === 'hold' && !round) return { outcome: 'done' };
-  return { outcome: outcomeOf(journal, { queueId, act, concerned, round }, ended) };
+  if (act === 'hold' && !attempt) return { outcome: 'done' };
+  return { outcome: outcomeOf(journal, { queueId, act, concerned, round: attempt }, ended) };
 }
 
 const waitingIn = ({ recipients }: Pick<QueuedState, 'recipients'>): string[] =>
@@ -98,12 +98,12 @@ interface Pending {
   readonly act: MessageCommand['act'];
   readonly concerned: readonly string[];
   /** The round that was in progress when the command arrived. */
-  readonly round: Round | null;
+  readonly round: Attempt | null;
 }
 
 async function outcomeOf(
   journal: StateJournal,
-  { queueId, act, concerned, round }: Pending,
+  { queueId, act, concerned, round: attempt }: Pending,
   ended: Promise<void>,
 ): Promise<CommandOutcome> {
   const hasEnded = await Promise.race([
@@ -111,7 +111,7 @@ async function outcomeOf(
     wait(TRANSACTION_WAIT_MS, false, { ref: false }),
   ]);
   const addresses = new Set(concerned);
-  if (round?.recipients.some(({ state, address }) => state === 'delivered' && addresses.has(address)))
+  if (attempt?.recipients.some(({ state, address }) => state === 'delivered' && addresses.has(address)))
     return 'too-late';
   const entry = journal.waiting.get(queueId);
   if (!hasEnded || entry?.isCancelled) return 'in-progress';

@@ -119,8 +119,8 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
 
   async function report(commandFile: string, applied: readonly Applied[]): Promise<void> {
     const result: CommandResult = {};
-    for (const one of applied) {
-      const outcome = await one.outcome;
+    for (const item of applied) {
+      const outcome = await item.outcome;
       result[outcome] = (result[outcome] ?? 0) + 1;
     }
     try {
@@ -158,7 +158,7 @@ function parseCommand(text: string): QueueCommand | null {
  * not be able to stop or delete mail (node/storage/queue/flush-request.ts).
  * Takes the names of files in the folder.
  */
-export function questionsAnswered(
+export function etrnRequestHandler(
   folder: string,
   scheduler: Pick<Scheduler, 'tryNow'>,
   log: Log,

@@ -13,7 +13,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/dsn.ts';
 import { reportLanguages, translations } from '#domain/mail/report-texts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueWriter } from '#node/storage/queue/queue-writer.ts';
 
@@ -24,7 +24,7 @@ export type ReportKind = 'failed' | 'delayed' | 'relayed';
 
 export interface ReportedRecipient {
   readonly recipient: EnvelopeRecipient;
-  readonly answer: Answer;
+  readonly answer: DeliveryResult;
 }
 
 export interface Report {
@@ -74,7 +74,7 @@ export function isWanted(kind: ReportKind, about: QueueHeader, recipient: Envelo
   return recipient.notify.includes(WORDS[kind]);
 }
 
-export function reportsInto(writer: QueueWriter, compose: ComposeReport, originalOf: OriginalOf): Reports {
+export function createReports(writer: QueueWriter, compose: ComposeReport, originalOf: OriginalOf): Reports {
   return {
     async report(report, serial) {
       const { about } = report;
@@ -116,7 +116,7 @@ export function reportsInto(writer: QueueWriter, compose: ComposeReport, origina
  * Who is inside reads what the next hop said; who is outside reads a general text, without names of our servers, and of
  * a mail that may have been opened here only its id and date.
  */
-export function reportMailBy(hostname: string): ComposeReport {
+export function reportComposer(hostname: string): ComposeReport {
   return (report, serial, original) => {
     const { about } = report;
     const sender = about.envelope.sender;
@@ -138,30 +138,30 @@ export function reportMailBy(hostname: string): ComposeReport {
       content: original?.content ?? undefined,
       // RFC 8689 §5: such a report may leave without REQUIRETLS when it tells nothing of the mail.
       opened: toOutside || about.envelope.requireTls,
-      own: wordsFor(report),
+      own: customTextsFor(report),
       recipients: report.recipients.map((entry) => dsnRecipient(report, entry, toOutside)),
     });
   };
 }
 
-const wordsFor = ({ kind, about: { reports = {} } }: Report): Partial<Record<Language, NoticeText>> =>
+const customTextsFor = ({ kind, about: { reports = {} } }: Report): Partial<Record<Language, NoticeText>> =>
   Object.fromEntries(
     Object.entries(reports).flatMap(([language, words]) => (words[kind] ? [[language, words[kind]]] : [])),
   );
 
 function dsnRecipient(report: Report, entry: ReportedRecipient, toOutside: boolean): DsnRecipient {
-  const { recipient, answer } = entry;
-  const { nextHop = '' } = answer;
+  const { recipient, answer: result } = entry;
+  const { nextHop = '' } = result;
   // The next server's words may name the address that the sender is not to learn.
   const isGeneral = toOutside || recipient.knownAs !== undefined;
   const host = nextHop.replace(/\[.*$/, '') || nextHop.replace(/:\d+$/, '');
-  const text = answer.text === CANCELLED_TEXTS.en ? CANCELLED_TEXTS : answer.text;
+  const text = result.text === CANCELLED_TEXTS.en ? CANCELLED_TEXTS : result.text;
   return {
     address: recipient.knownAs ?? recipient.address,
     orcpt: recipient.orcpt ?? null,
-    status: answer.status,
+    status: result.status,
     text: isGeneral ? translations(`summaries.${report.kind}`) : text,
-    ...(!isGeneral && answer.remote && nextHop !== '' ? { remote: { mta: host, reply: answer.text } } : {}),
+    ...(!isGeneral && result.remote && nextHop !== '' ? { remote: { mta: host, reply: result.text } } : {}),
     ...(report.retryUntilMs === null ? {} : { retryUntilMs: report.retryUntilMs }),
   };
 }

@@ -10,26 +10,26 @@ import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import type { RouteOf } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import {
-  asTaken,
+  type Attempt,
+  asRedundantCopy,
   type Group,
   groupsOf,
-  isCalledOff,
-  newRound,
-  type Round,
+  isCancelledOrHeld,
+  newAttempt,
   stateDuring,
   unknownState,
 } from './attempts/attempt.ts';
 import type { RetrySettings } from './attempts/retry-schedule.ts';
-import { DAMAGED, roundJobs, spoolIdOf } from './delivery-jobs.ts';
+import { DAMAGED, deliveryJobs, spoolIdOf } from './delivery-jobs.ts';
 import { destinationSet, type SharedPorts, SUSPEND_MS_MAX } from './destinations/destination-set.ts';
-import { dueMails } from './due-messages.ts';
+import { dueMessages } from './due-messages.ts';
 import type { OpenBox } from './queue/queue-key.ts';
-import { type OpenMail, openMail } from './queue/queued-message.ts';
-import { type StateJournal, stateOf, type WaitingMail } from './queue/state-journal.ts';
+import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
+import { type DeferredMessage, type StateJournal, stateOf } from './queue/state-journal.ts';
 import type { Settlement } from './settlement.ts';
 
-const OPENED_AT_ONCE = 8; // Mails opened between two turns of the event loop: some milliseconds.
-const DUE_AT_ONCE = 250; // Of those that were tried before, between two ticks: a thousand a second.
+const OPEN_BATCH_SIZE = 8; // Mails opened between two turns of the event loop: some milliseconds.
+const DUE_BATCH_SIZE = 250; // Of those that were tried before, between two ticks: a thousand a second.
 
 export interface SchedulerPorts {
   readonly journal: StateJournal;
@@ -58,11 +58,11 @@ export interface Scheduler {
   /** Takes what is due; now and then. */
   tick(): void;
   /** Tries these mails now, or the one with this id, whatever their time; held ones stay. */
-  tryNow(select: string | ((mail: WaitingMail) => boolean)): void;
+  tryNow(select: string | ((mail: DeferredMessage) => boolean)): void;
   /** Journals a message that has no entry yet, so that it is listed. Without an id: all such messages. */
   register(queueId?: string): Promise<void>;
   /** Null when the message is not open for delivery. */
-  roundOf(queueId: string): Round | null;
+  attemptOf(queueId: string): Attempt | null;
   /** Resolves when the message is not under way, and what became of it is durable. */
   idle(queueId: string): Promise<void>;
   stop(withinMs: number): Promise<void>;
@@ -72,7 +72,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   const { journal, settlement, log } = ports;
   const { now } = ports.destination;
   /** null while it is being opened. */
-  const underWay = new Map<string, Round | null>();
+  const inFlight = new Map<string, Attempt | null>();
   /** Operators want these tried now; with the destinations that were dialled again for it. */
   const eager = new Map<string, Set<string>>();
   const idleWaiters = new Map<string, PromiseWithResolvers<void>>();
@@ -80,9 +80,9 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   const unregistered = new Map<string, number>();
   let ticks = 0;
   let isRegistering = false;
-  const fresh = idLine();
+  const fresh = idQueue();
   /** Tried before: they give way to new mails, and come in small numbers. */
-  const due = idLine();
+  const due = idQueue();
   const settling = new Set<Promise<void>>();
   const unreachable = new Set<string>();
   /** Seen, and not to be begun yet. */
@@ -94,13 +94,13 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     mayCarry: () => journal.writable && !ports.isHalted(), // What could not be marked afterwards is not sent.
     onReachable,
   });
-  const calendar = dueMails({ journal, destinations, longestWaitMs });
-  const jobs = roundJobs({ ...ports, now, finish, onUnreachable: (key) => unreachable.add(key) });
+  const calendar = dueMessages({ journal, destinations, longestWaitMs });
+  const jobs = deliveryJobs({ ...ports, now, finish, onUnreachable: (key) => unreachable.add(key) });
   for (const mail of journal.waiting.values())
     if (mail.unreachable !== null) unreachable.add(mail.unreachable);
 
   function take(queueId: string, listed: boolean): void {
-    if (stopped || underWay.has(queueId)) return;
+    if (stopped || inFlight.has(queueId)) return;
     if (journal.hasLeft(queueId)) {
       if (listed) settlement.dropFile(queueId); // Queued again after a crash of the mail line, or left over from ours.
       return;
@@ -112,11 +112,11 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   }
 
   /** False: it may not leave now. A cancelled message is opened in any case, because it is not sent. */
-  function begun(queueId: string, line: IdLine): boolean {
+  function begun(queueId: string, line: IdQueue): boolean {
     const isCancelled = journal.waiting.get(queueId)?.isCancelled;
     if (!isCancelled && (ports.isHalted() || ports.fence.verdict(spoolIdOf(queueId)) === 'wait'))
       return false;
-    underWay.set(queueId, null);
+    inFlight.set(queueId, null);
     line.push(queueId);
     if (!opening) {
       opening = true;
@@ -130,15 +130,15 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       const queueId = fresh.next() ?? due.next();
       if (queueId === undefined) break;
       await begin(queueId);
-      if (n % OPENED_AT_ONCE === 0) await new Promise((resolve) => setImmediate(resolve));
+      if (n % OPEN_BATCH_SIZE === 0) await new Promise((resolve) => setImmediate(resolve));
     }
     opening = false;
   }
 
   async function begin(queueId: string): Promise<void> {
-    let mail: OpenMail;
+    let mail: QueuedMessage;
     try {
-      mail = await openMail(ports.pathOf(queueId), ports.openBox);
+      mail = await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
     } catch (error) {
       await notOpened(queueId, error as NodeJS.ErrnoException);
       return rest(queueId);
@@ -149,25 +149,25 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       return rest(queueId);
     }
     const known = waiting ? stateOf(waiting) : null;
-    const round = newRound(asTaken(mail.header, known, journal.hasLeft), known, ports.lifetimeMs);
-    underWay.set(queueId, round);
-    const groups = isCalledOff(round) ? [] : withRoom(round, groupsOf(round, ports.routeOf));
-    round.openJobs = Math.max(1, groups.length);
-    if (groups.length === 0) finish(round, Promise.resolve());
+    const attempt = newAttempt(asRedundantCopy(mail.header, known, journal.hasLeft), known, ports.lifetimeMs);
+    inFlight.set(queueId, attempt);
+    const groups = isCancelledOrHeld(attempt) ? [] : withCapacity(attempt, groupsOf(attempt, ports.routeOf));
+    attempt.openJobs = Math.max(1, groups.length);
+    if (groups.length === 0) finish(attempt, Promise.resolve());
     // One content serves the only destination; with several each one reads it at its turn.
     const kept = groups.length === 1 && jobs.mayKeep(mail.heldBytes) ? mail : null;
     if (kept?.heldBytes === 0 || kept === null) mail.close();
     for (const { spec, indices } of groups) {
       const inMemory = kept && kept.heldBytes > 0 ? kept : null;
-      const [place, job] = [destinations.at(spec), jobs.jobOf(round, indices, inMemory, spec)];
-      round.withdrawals.push(() => place.withdraw(job));
+      const [place, job] = [destinations.at(spec), jobs.jobOf(attempt, indices, inMemory, spec)];
+      attempt.withdrawals.push(() => place.withdraw(job));
       place.add(job);
     }
   }
 
   /** The message is not under way any more. */
   function rest(queueId: string): void {
-    underWay.delete(queueId);
+    inFlight.delete(queueId);
     unregistered.delete(queueId);
     idleWaiters.get(queueId)?.resolve();
     idleWaiters.delete(queueId);
@@ -178,12 +178,12 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     const isUnknown = (queueId: string): boolean =>
       !journal.waiting.has(queueId) && !journal.hasLeft(queueId);
     for (const queueId of queueIds) {
-      const unopened = isUnknown(queueId) && !underWay.get(queueId) ? await peek(queueId) : null;
-      const round = underWay.get(queueId);
-      const current = round ?? unopened;
+      const unopened = isUnknown(queueId) && !inFlight.get(queueId) ? await peek(queueId) : null;
+      const attempt = inFlight.get(queueId);
+      const current = attempt ?? unopened;
       unregistered.delete(queueId);
       // A round that is ending writes its own entry.
-      if (stopped || current === null || round?.openJobs === 0 || !isUnknown(queueId)) continue;
+      if (stopped || current === null || attempt?.openJobs === 0 || !isUnknown(queueId)) continue;
       written.push(journal.put(stateDuring(current, now())));
       calendar.note(queueId);
     }
@@ -191,11 +191,11 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   }
 
   /** A round that is never begun, for the envelope. Null when the file cannot be read. */
-  async function peek(queueId: string): Promise<Round | null> {
+  async function peek(queueId: string): Promise<Attempt | null> {
     try {
-      const mail = await openMail(ports.pathOf(queueId), ports.openBox);
+      const mail = await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
       mail.close();
-      return newRound(mail.header, null, ports.lifetimeMs);
+      return newAttempt(mail.header, null, ports.lifetimeMs);
     } catch (error) {
       await notOpened(queueId, error as NodeJS.ErrnoException);
       return null;
@@ -203,7 +203,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   }
 
   /** Most messages are delivered within a tick and never need an entry. */
-  function registerSlowOnes(): void {
+  function registerSlowMessages(): void {
     ticks += 1;
     if (isRegistering) return;
     const slow = [...unregistered].flatMap(([queueId, seenAt]) => (ticks - seenAt > 1 ? [queueId] : []));
@@ -229,16 +229,16 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   }
 
   /** Those behind many others go on waiting on disk, for their turn. */
-  function withRoom(round: Round, groups: Group[]): Group[] {
-    const dialled = eager.get(round.queueId);
-    eager.delete(round.queueId);
+  function withCapacity(attempt: Attempt, groups: Group[]): Group[] {
+    const dialled = eager.get(attempt.queueId);
+    eager.delete(attempt.queueId);
     return groups.filter(({ spec }) => {
       const place = destinations.at(spec);
       if (dialled && !dialled.has(spec.key)) place.tryAgain();
       dialled?.add(spec.key);
       if (!place.isFull) return true;
-      round.unreachable = { key: spec.key, untilMs: 0 };
-      round.lastAnswer ||= 'waits for its turn: many mails go to the same server';
+      attempt.unreachable = { key: spec.key, untilMs: 0 };
+      attempt.lastAnswer ||= 'waits for its turn: many mails go to the same server';
       return false;
     });
   }
@@ -248,27 +248,27 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     for (const [queueId, mail] of journal.waiting) if (mail.unreachable === key) makeDue(queueId, mail);
   }
 
-  function makeDue(queueId: string, mail: WaitingMail): void {
+  function makeDue(queueId: string, mail: DeferredMessage): void {
     mail.nextAtMs = now();
     calendar.note(queueId);
   }
 
   /** The link goes on with the next mail while this one is marked. */
-  function finish(round: Round, answered: Promise<void>): void {
+  function finish(attempt: Attempt, answered: Promise<void>): void {
     const run = (async () => {
       await answered;
-      round.openJobs -= 1;
-      if (round.openJobs > 0) return;
-      await settlement.ended(round);
-      rest(round.queueId);
-      calendar.note(round.queueId);
+      attempt.openJobs -= 1;
+      if (attempt.openJobs > 0) return;
+      await settlement.ended(attempt);
+      rest(attempt.queueId);
+      calendar.note(attempt.queueId);
     })();
     settling.add(run);
     void run.finally(() => settling.delete(run));
   }
 
-  function removeExpired(queueId: string, mail: WaitingMail): void {
-    underWay.set(queueId, null);
+  function removeExpired(queueId: string, mail: DeferredMessage): void {
+    inFlight.set(queueId, null);
     const run = settlement.expired(stateOf(mail)).finally(() => rest(queueId));
     settling.add(run);
     void run.finally(() => settling.delete(run));
@@ -277,11 +277,11 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   function takeDue(): void {
     const nowMs = now();
     for (const [queueId, mail] of calendar.expired(nowMs))
-      if (!underWay.has(queueId)) removeExpired(queueId, mail);
-    let room = DUE_AT_ONCE - due.length;
+      if (!inFlight.has(queueId)) removeExpired(queueId, mail);
+    let room = DUE_BATCH_SIZE - due.length;
     for (const queueId of calendar.due(nowMs)) {
       if (room <= 0) break;
-      if (!underWay.has(queueId) && begun(queueId, due)) room -= 1;
+      if (!inFlight.has(queueId) && begun(queueId, due)) room -= 1;
     }
   }
 
@@ -289,7 +289,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     take,
     tick() {
       if (stopped || !journal.writable) return;
-      registerSlowOnes();
+      registerSlowMessages();
       takeDue();
       if (ports.fence.tick() && fenced.size > 0 && !ports.isHalted()) {
         const again = [...fenced];
@@ -301,21 +301,21 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     tryNow(select) {
       /** One dial for each destination, not for each mail. */
       const dialled = new Set<string>();
-      let room = DUE_AT_ONCE;
+      let room = DUE_BATCH_SIZE;
       const isOne = typeof select === 'string';
       for (const queueId of isOne ? [select] : journal.waiting.keys()) {
         const mail = journal.waiting.get(queueId);
         if (!mail || mail.held || !(isOne || select(mail))) continue;
         makeDue(queueId, mail);
-        if (room <= 0 || underWay.has(queueId)) continue;
+        if (room <= 0 || inFlight.has(queueId)) continue;
         eager.set(queueId, dialled);
         if (begun(queueId, fresh)) room -= 1;
       }
     },
     register: (queueId) => register(queueId === undefined ? [...unregistered.keys()] : [queueId]),
-    roundOf: (queueId) => underWay.get(queueId) ?? null,
+    attemptOf: (queueId) => inFlight.get(queueId) ?? null,
     async idle(queueId) {
-      if (!underWay.has(queueId)) return;
+      if (!inFlight.has(queueId)) return;
       if (!idleWaiters.has(queueId)) idleWaiters.set(queueId, Promise.withResolvers());
       await idleWaiters.get(queueId)?.promise;
     },
@@ -328,13 +328,13 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 }
 
 /** Ids in the order they came; cheap to take from, however many wait. */
-interface IdLine {
+interface IdQueue {
   readonly length: number;
   push(id: string): void;
   next(): string | undefined;
 }
 
-function idLine(): IdLine {
+function idQueue(): IdQueue {
   let ids: string[] = [];
   let at = 0;
   return {

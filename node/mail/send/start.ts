@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path';
 import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
 import { type ProgressClient, progressClient } from '#node/cluster/shadow/progress-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
-import { ownDoor, patienceBy, routesBy } from '#node/mail/routing/mailer-table.ts';
+import { createRouter, ownListener, retryPolicyFor } from '#node/mail/routing/mailer-table.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { tlsLevels } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -27,23 +27,23 @@ import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
 import { keepSpares, type SpareKeeper } from '#node/storage/spool/spare-files.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { type CloudRoutes, openCloudRoutes } from './cloud-routes.ts';
-import { type NoteSession, notingSessions } from './connections/connector.ts';
+import { countingSessions, type NoteSession } from './connections/connector.ts';
 import { type Dial, systemRecords } from './connections/dial.ts';
-import { internet } from './connections/internet.ts';
+import { internetDialler } from './connections/internet.ts';
 import { providersBy } from './destinations/throttle.ts';
 import { openQueueKey } from './queue/queue-key.ts';
-import { openMail } from './queue/queued-message.ts';
+import { openQueuedMessage } from './queue/queued-message.ts';
 import type { SendTrace } from './queue/send-trace.ts';
 import { openStateJournal, type StateJournal } from './queue/state-journal.ts';
 import { watchedFolder } from './queue/watched-folder.ts';
-import { type CommandRunner, commandRunner, questionsAnswered } from './queue-commands.ts';
-import { type OriginalOf, reportMailBy, reportsInto } from './reports.ts';
+import { type CommandRunner, commandRunner, etrnRequestHandler } from './queue-commands.ts';
+import { createReports, type OriginalOf, reportComposer } from './reports.ts';
 import { type Scheduler, scheduler } from './scheduler.ts';
 import { settlement } from './settlement.ts';
 import { daneChecks } from './tls/dane-check.ts';
-import { tlsTally } from './tls/tls-statistics.ts';
+import { openTlsStatistics } from './tls/tls-statistics.ts';
 import { startCourier } from './webmail/courier.ts';
-import { openWebmailWays, type WebmailWays, waitsForWebmail } from './webmail-routes.ts';
+import { openWebmailRoutes, type WebmailRoutes, waitsForWebmail } from './webmail-routes.ts';
 
 const DRAFT_AGE_MS = 3_600_000; // Writing the largest mail to the slowest disk takes minutes, not an hour.
 
@@ -60,9 +60,9 @@ export async function startSending(
 ): Promise<RunningProcess> {
   const { layout, log } = context;
   const shutdown = new ShutdownStack();
-  const tally = shutdown.add(tlsTally(layout, now, log));
-  const dial = dialled ?? shutdown.add(internet(context, now, tally)).dial;
-  const noteSession = notingSessions(tally);
+  const statistics = shutdown.add(openTlsStatistics(layout, now, log));
+  const dial = dialled ?? shutdown.add(internetDialler(context, now, statistics)).dial;
+  const noteSession = countingSessions(statistics);
   const openBox = openQueueKey(layout);
   await syncNamesIn(layout.send); // No mail may be sealed to a key that a power cut takes away.
   for (const folder of [layout.queueCommands, layout.queueQuestions])
@@ -88,13 +88,24 @@ export async function startSending(
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
-  const news = shutdown.add(progressClient(layout, () => policy.current() !== null));
+  const progress = shutdown.add(progressClient(layout, () => policy.current() !== null));
   shutdown.add(spares);
   const caFile = context.settings.send.tlsCaFile ?? null;
   const clouds = await openCloudRoutes({ path: layout.queueCloud, openBox, caFile, log });
-  const webmail = await openWebmailWays(layout.queueWebmail, openBox, log);
-  const parts = { openBox, journal, writer, spares, news, trace, noteSession, clouds, webmail, dial };
-  const { running, runner } = assemble(context, now, parts);
+  const webmail = await openWebmailRoutes(layout.queueWebmail, openBox, log);
+  const deps = {
+    openBox,
+    journal,
+    writer,
+    spares,
+    news: progress,
+    trace,
+    noteSession,
+    clouds,
+    webmail,
+    dial,
+  };
+  const { running, runner } = assemble(context, now, deps);
   const tryWebmail = (server?: string): void =>
     running.tryNow(({ unreachable }) => waitsForWebmail(unreachable, server));
   const courier = await startCourier({
@@ -114,23 +125,23 @@ export async function startSending(
     log,
   );
   const commands = await watchedFolder(layout.queueCommands, runner.notice, log);
-  const answer = questionsAnswered(layout.queueQuestions, running, log);
-  const questions = await watchedFolder(layout.queueQuestions, answer, log);
+  const result = etrnRequestHandler(layout.queueQuestions, running, log);
+  const questions = await watchedFolder(layout.queueQuestions, result, log);
   // Not a background job: an exception here is a bug, and must restart the process.
   const tick = setInterval(() => running.tick(), TICK_MS);
-  const pulse = await pulseOf(context);
+  const heartbeat = await heartbeatOf(context);
   log.info({ deferred: journal.waiting.size }, 'sending');
   // Stop every source of work at once, so that no delivery begins while the last ones finish.
   shutdown.add(() => {
     clearInterval(tick);
     for (const source of [ready, commands, questions, clouds, webmail, runner]) void source.stop();
-    return Promise.all([running.stop(STOP_WITHIN_MS), courier.stop(), pulse?.close()]);
+    return Promise.all([running.stop(STOP_WITHIN_MS), courier.stop(), heartbeat?.close()]);
   });
   return shutdown;
 }
 
 /** Null in a unit whose permissions were written down for an earlier version: mail leaves all the same. */
-async function pulseOf({ layout, log }: ProcessContext): Promise<OwnSocket | null> {
+async function heartbeatOf({ layout, log }: ProcessContext): Promise<OwnSocket | null> {
   const folder = dirname(layout.sendPulseSocket);
   if (process.permission?.has('fs.write', layout.sendPulseSocket) === false) {
     log.error({ folder }, 'the status shows send as down until it may read and write this folder');
@@ -139,7 +150,7 @@ async function pulseOf({ layout, log }: ProcessContext): Promise<OwnSocket | nul
   return serveHeartbeat(layout.sendPulseSocket, (error) => log.error({ error: error.message }, 'fault'));
 }
 
-interface Parts {
+interface SendDeps {
   readonly openBox: ReturnType<typeof openQueueKey>;
   readonly journal: StateJournal;
   readonly writer: QueueWriter;
@@ -149,21 +160,21 @@ interface Parts {
   readonly dial: Dial;
   readonly noteSession: NoteSession;
   readonly clouds: CloudRoutes;
-  readonly webmail: WebmailWays;
+  readonly webmail: WebmailRoutes;
 }
 
 /** Composition of what sends, without the folders that feed it. */
 function assemble(
   context: ProcessContext,
   now: () => number,
-  { openBox, journal, writer, spares, news, trace, dial, noteSession, clouds, webmail }: Parts,
+  { openBox, journal, writer, spares, news: progress, trace, dial, noteSession, clouds, webmail }: SendDeps,
 ): { running: Scheduler; runner: CommandRunner } {
   const { settings, layout, log } = context;
   const { send, hostname } = settings;
   const pathOf = (queueId: string): string => `${layout.queueReady}/${queueFileOf(queueId)}`;
   const originalOf: OriginalOf = async (queueId, withContent) => {
     try {
-      const mail = await openMail(pathOf(queueId), openBox);
+      const mail = await openQueuedMessage(pathOf(queueId), openBox);
       const headerBytes = mail.headerBytes();
       // Only a message that is small enough to be held in memory is returned in full.
       const content = withContent && mail.heldBytes > 0 ? (mail.content() as Buffer) : null;
@@ -174,12 +185,12 @@ function assemble(
       return null; // The report is made without it.
     }
   };
-  const reports = reportsInto(writer, reportMailBy(hostname), originalOf);
+  const reports = createReports(writer, reportComposer(hostname), originalOf);
   const settle = settlement({
     follow: (mails) =>
       writer.write(mails.map(({ header, mail }) => ({ header, pieces: [Buffer.from(mail, 'base64')] }))),
-    ...{ journal, reports, trace, now, pathOf, spares, news, log },
-    patienceOf: patienceBy(send),
+    ...{ journal, reports, trace, now, pathOf, spares, news: progress, log },
+    retryPolicyOf: retryPolicyFor(send),
     delayNoticeAfterMs: send.delayNoticeAfterMs,
     lifetimeMs: send.lifetimeMs,
   });
@@ -194,13 +205,13 @@ function assemble(
   const providerOf = providersBy(send.providers, connectionsMax, systemRecords, now);
   const nowNs = (): bigint => process.hrtime.bigint();
   const runLevel = followRunLevel(layout, log);
-  const fence = deliveryFence({ path: layout.sendFence, news, nowNs, log });
+  const fence = deliveryFence({ path: layout.sendFence, news: progress, nowNs, log });
   const running = scheduler({
     isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
     journal,
     settlement: settle,
     fence,
-    routeOf: webmail.before(clouds.before(routesBy(send.routes, ownDoor(context.settings.receive)))),
+    routeOf: webmail.before(clouds.before(createRouter(send.routes, ownListener(context.settings.receive)))),
     openBox,
     pathOf,
     destination: { dial, linkSettings, connectionsMax, providerOf, noteSession, now, log },

@@ -12,15 +12,15 @@ import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
 const POLL_MS = 250;
 const KEY = 'webmail/';
 
-export interface WebmailWays {
+export interface WebmailRoutes {
   /** Routes that ask here first. */
   before(others: RouteOf): RouteOf;
   /** Tells the file, if there is one, and each newer one. */
-  follow(tell: (file: WebmailFile) => void): void;
+  follow(listener: (file: WebmailFile) => void): void;
   stop(): void;
 }
 
-export async function openWebmailWays(path: string, openBox: OpenBox, log: Log): Promise<WebmailWays> {
+export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log): Promise<WebmailRoutes> {
   let file: WebmailFile | null = null;
   const read = sealedFileReader<WebmailFile>(path, openBox);
   const followers: ((file: WebmailFile) => void)[] = [];
@@ -32,7 +32,7 @@ export async function openWebmailWays(path: string, openBox: OpenBox, log: Log):
     if (changed === 'unchanged' || changed === null) return;
     file = changed;
     left.clear();
-    for (const tell of followers) tell(file);
+    for (const listener of followers) listener(file);
   }
 
   await run().catch((error: Error) => log.error({ error: error.message }, 'webmail servers not read'));
@@ -41,10 +41,10 @@ export async function openWebmailWays(path: string, openBox: OpenBox, log: Log):
   ]);
 
   /** The mails of one that was removed go to another, which may have them already: the same mail lies there once. */
-  function wayFor(server: string): WebmailRoute | undefined {
-    const way = file?.servers.find(({ name }) => name === server);
+  function routeFor(server: string): WebmailRoute | undefined {
+    const route = file?.servers.find(({ name }) => name === server);
     const other = file?.servers[0];
-    if (way || !other) return way;
+    if (route || !other) return route;
     if (!left.has(server))
       log.warn({ server, other: other.name }, 'mails for a removed webmail server go to another');
     left.add(server);
@@ -55,12 +55,12 @@ export async function openWebmailWays(path: string, openBox: OpenBox, log: Log):
     before: (others) => (address, requireTls, comesBack, header) => {
       if (!header?.webmail) return others(address, requireTls, comesBack, header);
       const { server } = header.webmail;
-      const way = wayFor(server);
-      return way ? specOf(way) : nowhere(server);
+      const route = routeFor(server);
+      return route ? specOf(route) : nowhere(server);
     },
-    follow(tell) {
-      followers.push(tell);
-      if (file) tell(file);
+    follow(listener) {
+      followers.push(listener);
+      if (file) listener(file);
     },
     stop,
   };

@@ -4,7 +4,7 @@
  * RFC 5321 §4.2.1 (first digit), RFC 3463 (enhanced codes), RFC 2034 §4 (both agree on the class).
  */
 
-export interface Answer {
+export interface DeliveryResult {
   readonly outcome: 'accepted' | 'refused' | 'later';
   /** RFC 3463, e.g. `5.1.1`. */
   readonly status: string;
@@ -27,7 +27,7 @@ function oneLine(text: string): string {
     .slice(0, TEXT_CHARS_MAX);
 }
 
-export function ownAnswer(outcome: 'refused' | 'later', status: string, text: string): Answer {
+export function localResult(outcome: 'refused' | 'later', status: string, text: string): DeliveryResult {
   return { outcome, status, text: oneLine(text), remote: false };
 }
 
@@ -35,7 +35,7 @@ const OUTCOMES = { '2': 'accepted', '4': 'later', '5': 'refused' } as const;
 const ENHANCED = /^\d{3}[ -]([245])\.(\d{1,3}\.\d{1,3})(?:\s|$)/;
 
 /** `reply` as received (continuation lines joined by LF); `toRcpt`: it answers RCPT TO. */
-export function answerOfReply(reply: string, toRcpt: boolean): Answer {
+export function resultOfReply(reply: string, toRcpt: boolean): DeliveryResult {
   const digit = reply.charAt(0);
   const text = oneLine(reply);
   if (!/^[245]\d\d/.test(reply)) return { outcome: 'later', status: '4.5.0', text, remote: true };

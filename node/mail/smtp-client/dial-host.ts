@@ -9,11 +9,11 @@ import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { LRUCache } from 'lru-cache';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { type Answer, ownAnswer } from './delivery-result.ts';
-import { NO_DEMAND, type TlsDemand } from './tls/tls-requirement.ts';
+import { type DeliveryResult, localResult } from './delivery-result.ts';
+import { NO_REQUIREMENT, type TlsRequirement } from './tls/tls-requirement.ts';
 
-const PATIENCE_MS = 5000;
-const REMEMBERED_MAX = 1000;
+const LOOKUP_TIMEOUT_MS = 5000;
+const CACHE_ENTRIES_MAX = 1000;
 
 export interface Dialled {
   readonly socket: Socket;
@@ -24,7 +24,7 @@ export interface Dialled {
   /** Own address. */
   readonly from?: string | undefined;
   /** What the domain that the mail is for wants of this connection. */
-  readonly demand: TlsDemand;
+  readonly demand: TlsRequirement;
   /** The destination has more than this one server. */
   readonly hasOthers?: boolean;
 }
@@ -34,10 +34,10 @@ export const serverOf = ({ address, port }: Pick<Dialled, 'address' | 'port'>): 
   `[${address}]:${port}`;
 
 export class DialError extends Error {
-  readonly answer: Answer;
-  constructor(answer: Answer) {
-    super(answer.text);
-    this.answer = answer;
+  readonly answer: DeliveryResult;
+  constructor(result: DeliveryResult) {
+    super(result.text);
+    this.answer = result;
   }
 }
 
@@ -63,7 +63,7 @@ export async function dialHost(
 ): Promise<Dialled & { readonly server: string }> {
   const failed = (status: string, error: unknown): DialError => {
     const { code, message } = error as NodeJS.ErrnoException;
-    return new DialError(ownAnswer('later', status, `${host}:${port}: ${code ?? message}`));
+    return new DialError(localResult('later', status, `${host}:${port}: ${code ?? message}`));
   };
   const { source = {} } = options;
   let addresses = [host];
@@ -88,7 +88,7 @@ export async function dialHost(
         hostname: host,
         address,
         port,
-        demand: NO_DEMAND,
+        demand: NO_REQUIREMENT,
         hasOthers: addresses.length > 1,
       };
     } catch (error) {
@@ -103,7 +103,7 @@ function connected(
   address: string,
   port: number,
   localAddress: string | undefined,
-  limitMs: number,
+  timeoutMs: number,
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host: address, port, noDelay: true, ...(localAddress && { localAddress }) });
@@ -112,7 +112,7 @@ function connected(
       socket.destroy();
       reject(error);
     };
-    const timer = setTimeout(() => fail(new Error('connection timed out')), limitMs);
+    const timer = setTimeout(() => fail(new Error('connection timed out')), timeoutMs);
     socket.once('error', fail);
     socket.once('connect', () => {
       clearTimeout(timer);
@@ -149,21 +149,21 @@ export const ownAddresses = (): string[] =>
  * a host share one question, and after some seconds the addresses of the last answer serve.
  * Errors: those of the look-up; `EAI_AGAIN` when there is no answer in time and none from before.
  */
-export function hostAddresses(ask: LookUp = system, patienceMs = PATIENCE_MS): LookUp {
-  const asked = new Map<string, Promise<string[]>>();
-  const last = new LRUCache<string, string[]>({ max: REMEMBERED_MAX });
+export function hostAddresses(ask: LookUp = system, timeoutMs = LOOKUP_TIMEOUT_MS): LookUp {
+  const pending = new Map<string, Promise<string[]>>();
+  const last = new LRUCache<string, string[]>({ max: CACHE_ENTRIES_MAX });
 
-  function question(host: string): Promise<string[]> {
-    const running = asked.get(host);
+  function sharedLookup(host: string): Promise<string[]> {
+    const running = pending.get(host);
     if (running) return running;
-    const answer = ask(host)
+    const result = ask(host)
       .then((addresses) => {
         last.set(host, addresses);
         return addresses;
       })
-      .finally(() => asked.delete(host));
-    asked.set(host, answer);
-    return answer;
+      .finally(() => pending.delete(host));
+    pending.set(host, result);
+    return result;
   }
 
   return async (host) => {
@@ -173,8 +173,8 @@ export function hostAddresses(ask: LookUp = system, patienceMs = PATIENCE_MS): L
         const known = last.get(host);
         if (known) resolve(known);
         else reject(Object.assign(new Error('DNS is silent'), { code: 'EAI_AGAIN' }));
-      }, patienceMs);
+      }, timeoutMs);
     });
-    return Promise.race([question(host), late]).finally(() => clearTimeout(timer));
+    return Promise.race([sharedLookup(host), late]).finally(() => clearTimeout(timer));
   };
 }

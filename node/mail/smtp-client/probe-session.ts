@@ -9,7 +9,7 @@ import { type Dialled, dialHost, type Source } from './dial-host.ts';
 import { commandLimits, openSession, TLS_WANTED } from './session.ts';
 import { tlsLevels } from './tls/tls-requirement.ts';
 
-export interface QuestionSession {
+export interface ProbeSession {
   /** Open, and nothing was said without a question: the next reply would else be taken for another's. */
   readonly isQuiet: boolean;
   /** The whole reply. Rejects when the session ends before it. */
@@ -19,12 +19,12 @@ export interface QuestionSession {
 }
 
 /** Rejects when the server cannot be reached as the mailer table wants it. */
-export async function openQuestionSession(
+export async function openProbeSession(
   spec: DestinationSpec,
   hostname: string,
   send: Settings['send'],
   timeoutMs: number,
-): Promise<QuestionSession> {
+): Promise<ProbeSession> {
   const dialled = await dialFirst(spec, hostname, send, timeoutMs);
   const { socket, replies, write } = await openSession({
     socket: dialled.socket,
@@ -56,8 +56,13 @@ async function dialFirst(
   timeoutMs: number,
 ): Promise<Dialled> {
   const hops = await Promise.all(
-    [spec, ...(spec.others ?? [])].map(async ({ way, port }) => {
-      const hosts = way.kind === 'host' ? [way.host] : way.isNamed ? await mxHosts(way.domain, ownName) : [];
+    [spec, ...(spec.others ?? [])].map(async ({ way: encoding, port }) => {
+      const hosts =
+        encoding.kind === 'host'
+          ? [encoding.host]
+          : encoding.isNamed
+            ? await mxHosts(encoding.domain, ownName)
+            : [];
       return hosts.map((host) => ({ host, port }));
     }),
   );

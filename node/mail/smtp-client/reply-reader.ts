@@ -6,13 +6,13 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { Socket } from 'node:net';
-import { SessionFault } from './session-error.ts';
+import { SessionError } from './session-error.ts';
 
 const REPLY_CHARS_MAX = 256 * 1024; // Real replies have some hundred; this only stops a peer that never ends one.
 
 export interface ReplyReader {
   /** Lines joined by LF. Rejects with `SessionFault`, `closed` or `timeout`. */
-  next(limitMs: number): Promise<string>;
+  next(timeoutMs: number): Promise<string>;
   /** A reply is there that nobody has waited for. */
   readonly isEarly: boolean;
   /** Called whenever such a reply comes, and when the connection ends; null = nobody. */
@@ -28,7 +28,7 @@ interface Waiter {
 }
 
 export function replyReader(socket: Socket): ReplyReader {
-  let ended: SessionFault | null = null;
+  let ended: SessionError | null = null;
   let cause = '';
   let rest = '';
   let lines: string[] = [];
@@ -45,7 +45,7 @@ export function replyReader(socket: Socket): ReplyReader {
     how(waiting);
   }
 
-  function give(reply: string): void {
+  function deliver(reply: string): void {
     if (waiter !== null) settle(({ resolve }) => resolve(reply));
     else {
       replies.push(reply);
@@ -79,10 +79,10 @@ export function replyReader(socket: Socket): ReplyReader {
       lines.push(line);
       if (/^\d{3}-/.test(line)) continue;
       // The last line decides, as in Postfix: a filter may turn `250-` into `550` half way.
-      const reply = lines.filter((one) => one.startsWith(code)).join('\n');
+      const reply = lines.filter((item) => item.startsWith(code)).join('\n');
       lines = [];
       chars = rest.length;
-      give(readable(reply));
+      deliver(readable(reply));
     }
   }
 
@@ -93,7 +93,7 @@ export function replyReader(socket: Socket): ReplyReader {
   function onClose(): void {
     // TLS 1.3 refuses a client only after its side of the handshake has ended.
     const kind = cause.startsWith('ERR_SSL') ? 'tls' : 'closed';
-    ended ??= new SessionFault(kind, `connection closed${cause === '' ? '' : `: ${cause}`}`);
+    ended ??= new SessionError(kind, `connection closed${cause === '' ? '' : `: ${cause}`}`);
     const error = ended;
     settle(({ reject }) => reject(error));
     reader.wake?.();
@@ -103,16 +103,16 @@ export function replyReader(socket: Socket): ReplyReader {
   socket.on('error', onError);
   socket.on('close', onClose);
   const reader: ReplyReader = {
-    next(limitMs) {
+    next(timeoutMs) {
       const early = replies.shift();
       if (early !== undefined) return Promise.resolve(early);
       if (ended !== null || socket.destroyed) {
-        return Promise.reject(ended ?? new SessionFault('closed', 'connection closed'));
+        return Promise.reject(ended ?? new SessionError('closed', 'connection closed'));
       }
       return new Promise((resolve, reject) => {
         const timer = setTimeout(
-          () => settle((waiting) => waiting.reject(new SessionFault('timeout', 'no answer in time'))),
-          limitMs,
+          () => settle((waiting) => waiting.reject(new SessionError('timeout', 'no answer in time'))),
+          timeoutMs,
         );
         waiter = { resolve, reject, timer };
       });

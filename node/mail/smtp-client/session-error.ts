@@ -1,5 +1,5 @@
 /** Why an SMTP session went no further. */
-export type SessionFaultKind =
+export type SessionErrorKind =
   /** The connection broke, or the next hop closed it. */
   | 'closed'
   /** No answer within the time of the step. */
@@ -9,13 +9,13 @@ export type SessionFaultKind =
   /** The handshake failed, or TLS was demanded and not given. Never a matter of time. */
   | 'tls';
 
-export class SessionFault extends Error {
-  readonly kind: SessionFaultKind;
+export class SessionError extends Error {
+  readonly kind: SessionErrorKind;
   /** What the next hop said, lines joined by LF; null when it said nothing. */
   readonly reply: string | null;
   /** Of TLS: as OpenSSL and Node name it, or ours. Empty: none. */
   readonly code: string;
-  constructor(kind: SessionFaultKind, text: string, reply: string | null = null, code = '') {
+  constructor(kind: SessionErrorKind, text: string, reply: string | null = null, code = '') {
     super(text);
     this.kind = kind;
     this.reply = reply;

@@ -11,7 +11,7 @@ import { createHmac } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect, TLSSocket } from 'node:tls';
 import { type ReplyReader, replyReader } from './reply-reader.ts';
-import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionFault } from './session-error.ts';
+import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError } from './session-error.ts';
 import { NO_STARTTLS } from './tls/tls-failure.ts';
 
 /** What is added to the commands of one transaction, each with its leading space or empty. */
@@ -42,7 +42,7 @@ export interface SessionOptions {
   readonly tls: 'never' | 'offered' | 'demanded';
   readonly tlsOptions: ConnectionOptions;
   /** Looks at the certificate after the handshake; null: go on. */
-  readonly refusalOf?: ((socket: TLSSocket) => SessionFault | null) | undefined;
+  readonly refusalOf?: ((socket: TLSSocket) => SessionError | null) | undefined;
   readonly limits: CommandLimits;
 }
 
@@ -64,22 +64,22 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
   try {
     if (options.port === PORT_IN_TLS) {
       const secured = sessionOver(await handshake(options));
-      expectGood(await secured.replies.next(limits.replyMs));
+      expectSuccess(await secured.replies.next(limits.replyMs));
       return secured.with(await hello(secured, options), limits);
     }
     const plain = sessionOver(options.socket);
-    expectGood(await plain.replies.next(limits.replyMs));
+    expectSuccess(await plain.replies.next(limits.replyMs));
     const extensions = await hello(plain, options);
     if (tls === 'never') return plain.with(extensions, limits);
     if (!extensions.has('STARTTLS')) {
-      if (tls === 'demanded') throw new SessionFault('tls', 'the next hop offers no TLS', null, NO_STARTTLS);
+      if (tls === 'demanded') throw new SessionError('tls', 'the next hop offers no TLS', null, NO_STARTTLS);
       return plain.with(extensions, limits);
     }
     const reply = await ask(plain, 'STARTTLS', limits.replyMs);
     if (!reply.startsWith('2')) {
       // RFC 3207 §4: the session goes on; whether without TLS is for the client to decide.
       if (tls === 'demanded' || reply.startsWith('421'))
-        throw new SessionFault('reply', 'no TLS', reply, NO_STARTTLS);
+        throw new SessionError('reply', 'no TLS', reply, NO_STARTTLS);
       return plain.with(extensions, limits);
     }
     plain.replies.detach();
@@ -119,13 +119,13 @@ function sessionOver(socket: Socket): Wire {
   return wire;
 }
 
-function ask(wire: Wire, line: string, limitMs: number): Promise<string> {
+function ask(wire: Wire, line: string, timeoutMs: number): Promise<string> {
   wire.write([line]);
-  return wire.replies.next(limitMs);
+  return wire.replies.next(timeoutMs);
 }
 
-function expectGood(reply: string): string {
-  if (!reply.startsWith('2')) throw new SessionFault('reply', 'refused', reply);
+function expectSuccess(reply: string): string {
+  if (!reply.startsWith('2')) throw new SessionError('reply', 'refused', reply);
   return reply;
 }
 
@@ -135,10 +135,10 @@ async function hello(wire: Wire, options: SessionOptions): Promise<Extensions> {
   const reply = await ask(wire, `EHLO ${ownName}`, limits.replyMs);
   const [, name = ''] = /^250[ -](\S+)/.exec(reply) ?? [];
   if (isFromDns && name.toLowerCase() === ownName.toLowerCase())
-    throw new SessionFault('reply', LOOP_TEXT, null, LOOPS_BACK);
+    throw new SessionError('reply', LOOP_TEXT, null, LOOPS_BACK);
   if (reply.startsWith('2')) return extensionsIn(reply);
-  if (reply.startsWith('421') || tls === 'demanded') throw new SessionFault('reply', 'EHLO refused', reply);
-  expectGood(await ask(wire, `HELO ${ownName}`, limits.replyMs));
+  if (reply.startsWith('421') || tls === 'demanded') throw new SessionError('reply', 'EHLO refused', reply);
+  expectSuccess(await ask(wire, `HELO ${ownName}`, limits.replyMs));
   return new Map();
 }
 
@@ -157,13 +157,13 @@ const NETWORK_ERRORS = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENE
 
 function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionOptions): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
-    const fail = (fault: SessionFault): void => {
+    const fail = (fault: SessionError): void => {
       clearTimeout(timer);
       secured?.destroy();
       reject(fault);
     };
     const timer = setTimeout(
-      () => fail(new SessionFault('timeout', 'no end of the TLS handshake in time')),
+      () => fail(new SessionError('timeout', 'no end of the TLS handshake in time')),
       limits.replyMs,
     );
     let secured: TLSSocket | undefined;
@@ -171,16 +171,16 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
       const servername = isIP(hostname) ? {} : { servername: hostname };
       secured = connect({ socket, host: hostname, ...servername, ...tlsOptions });
     } catch (error) {
-      fail(new SessionFault('tls', `${HANDSHAKE_FAILED}: ${(error as Error).message}`));
+      fail(new SessionError('tls', `${HANDSHAKE_FAILED}: ${(error as Error).message}`));
       return;
     }
     const done = secured;
     const onClose = (): void =>
-      fail(new SessionFault('tls', `${HANDSHAKE_FAILED}: connection closed in the handshake`));
+      fail(new SessionError('tls', `${HANDSHAKE_FAILED}: connection closed in the handshake`));
     done.on('error', (error: NodeJS.ErrnoException) => {
       const { code = '', message } = error;
-      if (NETWORK_ERRORS.has(code)) fail(new SessionFault('closed', message));
-      else fail(new SessionFault('tls', `${HANDSHAKE_FAILED}: ${message}`, null, code));
+      if (NETWORK_ERRORS.has(code)) fail(new SessionError('closed', message));
+      else fail(new SessionError('tls', `${HANDSHAKE_FAILED}: ${message}`, null, code));
     });
     done.once('close', onClose);
     done.once('secureConnect', () => {
@@ -194,7 +194,7 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
 }
 
 /** What a certificate that was taken all the same would have been refused for, as OpenSSL names it; null: nothing. */
-export function certificateFaultOf({ socket }: SmtpSession): string | null {
+export function certificateErrorOf({ socket }: SmtpSession): string | null {
   if (!(socket instanceof TLSSocket) || socket.authorized) return null;
   return String(socket.authorizationError);
 }
@@ -252,19 +252,19 @@ export async function logIn(ask: Ask, offered: string, { user, password }: Crede
   if (mechanisms.includes('PLAIN') || !mechanisms.some((name) => name === 'LOGIN' || name === 'CRAM-MD5')) {
     reply = await ask(`AUTH PLAIN ${base64(`\0${user}\0${password}`)}`);
   } else if (mechanisms.includes('LOGIN')) {
-    await askedOn(ask, 'AUTH LOGIN');
-    await askedOn(ask, base64(user));
+    await expectChallenge(ask, 'AUTH LOGIN');
+    await expectChallenge(ask, base64(user));
     reply = await ask(base64(password));
   } else {
-    const challenge = Buffer.from(await askedOn(ask, 'AUTH CRAM-MD5'), 'base64').toString();
+    const challenge = Buffer.from(await expectChallenge(ask, 'AUTH CRAM-MD5'), 'base64').toString();
     reply = await ask(base64(`${user} ${createHmac('md5', password).update(challenge).digest('hex')}`));
   }
-  if (!reply.startsWith('2')) throw new SessionFault('reply', 'sign-in refused', reply);
+  if (!reply.startsWith('2')) throw new SessionError('reply', 'sign-in refused', reply);
 }
 
 /** Gives what the next hop wants to be answered. */
-async function askedOn(ask: Ask, line: string): Promise<string> {
+async function expectChallenge(ask: Ask, line: string): Promise<string> {
   const reply = await ask(line);
-  if (!reply.startsWith('334')) throw new SessionFault('reply', 'sign-in refused', reply);
+  if (!reply.startsWith('334')) throw new SessionError('reply', 'sign-in refused', reply);
   return reply.slice(4).trim();
 }

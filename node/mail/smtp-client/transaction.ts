@@ -6,17 +6,17 @@
  * command", "no valid recipients"). Never rejects.
  */
 import type { Readable } from 'node:stream';
-import { type Answer, answerOfReply, ownAnswer } from './delivery-result.ts';
+import { type DeliveryResult, localResult, resultOfReply } from './delivery-result.ts';
 import { dotStuffing } from './dot-stuffing.ts';
 import type { CommandLimits, SmtpSession } from './session.ts';
-import { SessionFault } from './session-error.ts';
+import { SessionError } from './session-error.ts';
 import type { Transmission } from './transmission.ts';
 
 const BLOCK_BYTES = 64 * 1024;
 
 export interface Delivered {
   /** One for each recipient of the transmission, in its order. */
-  readonly answers: readonly Answer[];
+  readonly answers: readonly DeliveryResult[];
   /**
    * `lost`: the session is over. `lost-unused`: so it is, before the mail was asked for; on a kept connection this says
    * nothing about the mail. `unreadable`: the content could not be read to its end; the next hop has not got it.
@@ -35,33 +35,33 @@ export async function transact(
 ): Promise<Delivered> {
   const { socket } = session;
   /** What was said to each recipient alone; null = taken so far. */
-  const own: (Answer | null)[] = transmission.addresses.map(() => null);
-  const all = (answer: Answer): Answer[] => own.map((given) => given ?? answer);
-  let isAskedFor = false;
+  const own: (DeliveryResult | null)[] = transmission.addresses.map(() => null);
+  const all = (result: DeliveryResult): DeliveryResult[] => own.map((given) => given ?? result);
+  let isDataAccepted = false;
   try {
     const refusal = await offer(session, transmission, sizeBytes, limits, own);
-    isAskedFor = refusal === null;
+    isDataAccepted = refusal === null;
     const wire = transmission.isBinary ? counted(sizeBytes) : dotStuffing();
-    const answer = refusal ?? answerToData(await sendContent(session, content, wire, limits));
-    if (answer.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
-    return { answers: all(answer), end: socket.destroyed ? 'lost' : 'replied' };
+    const result = refusal ?? resultOfData(await sendContent(session, content, wire, limits));
+    if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
+    return { answers: all(result), end: socket.destroyed ? 'lost' : 'replied' };
   } catch (error) {
     // Without the final dot the next hop must not take what it has got so far (RFC 5321 §4.1.1.4).
     socket.destroy();
     if (error instanceof Unreadable) return { answers: all(lost(error.message)), end: 'unreadable' };
-    if (!(error instanceof SessionFault)) throw error;
-    const answer = error.reply === null ? lost(error.message) : answerOfReply(error.reply, false);
-    if (!isAskedFor) return { answers: all(answer), end: 'lost-unused' };
-    return { answers: all({ ...answer, stage: 'data' }), end: 'lost' };
+    if (!(error instanceof SessionError)) throw error;
+    const result = error.reply === null ? lost(error.message) : resultOfReply(error.reply, false);
+    if (!isDataAccepted) return { answers: all(result), end: 'lost-unused' };
+    return { answers: all({ ...result, stage: 'data' }), end: 'lost' };
   } finally {
     if ('destroy' in content) content.destroy(); // Lets go of the file it reads, sent or not.
   }
 }
 
-const answerToData = (reply: string): Answer => ({ ...answerOfReply(reply, false), stage: 'data' });
+const resultOfData = (reply: string): DeliveryResult => ({ ...resultOfReply(reply, false), stage: 'data' });
 
-function lost(why: string): Answer {
-  return ownAnswer('later', '4.4.2', `lost connection: ${why}`);
+function lost(why: string): DeliveryResult {
+  return localResult('later', '4.4.2', `lost connection: ${why}`);
 }
 
 /** MAIL, RCPT, DATA. null: the mail is asked for, or can come by BDAT; else the answer for all who have none of their own in `own`. */
@@ -70,56 +70,56 @@ async function offer(
   transmission: Transmission,
   sizeBytes: number,
   limits: CommandLimits,
-  own: (Answer | null)[],
-): Promise<Answer | null> {
+  own: (DeliveryResult | null)[],
+): Promise<DeliveryResult | null> {
   const [mail, ...recipients] = commandsFor(session, transmission, sizeBytes);
   const isPipelined = session.offered('PIPELINING') !== null;
   const data = transmission.isBinary ? [] : ['DATA'];
   if (isPipelined) session.write([mail, ...recipients, ...data]);
-  const say = (line: string, limitMs: number): Promise<string> => {
+  const send = (line: string, timeoutMs: number): Promise<string> => {
     if (!isPipelined) session.write([line]);
-    return heard(session, limitMs);
+    return nextReply(session, timeoutMs);
   };
-  const toMail = await say(mail, limits.replyMs);
+  const toMail = await send(mail, limits.replyMs);
   if (!toMail.startsWith('2')) {
-    if (isPipelined) await passOver(session, recipients.length, transmission.isBinary, limits);
-    return answerOfReply(toMail, false);
+    if (isPipelined) await skipReplies(session, recipients.length, transmission.isBinary, limits);
+    return resultOfReply(toMail, false);
   }
   for (const [index, line] of recipients.entries()) {
-    const reply = await say(line, limits.replyMs);
-    if (!reply.startsWith('2')) own[index] = { ...answerOfReply(reply, true), stage: 'rcpt' };
+    const reply = await send(line, limits.replyMs);
+    if (!reply.startsWith('2')) own[index] = { ...resultOfReply(reply, true), stage: 'rcpt' };
   }
-  const isTaken = own.includes(null);
-  if (transmission.isBinary) return isTaken ? null : (own[0] ?? null);
-  if (!isTaken && !isPipelined) return own[0] ?? null;
-  const toData = await say('DATA', limits.dataMs);
-  const isAskedFor = /^[23]/.test(toData); // Some servers say 250 and mean 354.
-  if (isTaken) return isAskedFor ? null : answerToData(toData);
-  if (isAskedFor) {
+  const isAccepted = own.includes(null);
+  if (transmission.isBinary) return isAccepted ? null : (own[0] ?? null);
+  if (!isAccepted && !isPipelined) return own[0] ?? null;
+  const toData = await send('DATA', limits.dataMs);
+  const isDataAccepted = /^[23]/.test(toData); // Some servers say 250 and mean 354.
+  if (isAccepted) return isDataAccepted ? null : resultOfData(toData);
+  if (isDataAccepted) {
     session.write(['.']); // RFC 2920 §3.1: it has taken DATA without a recipient; the empty mail goes to nobody.
-    await heard(session, limits.endMs);
+    await nextReply(session, limits.endMs);
   }
   return own[0] ?? null;
 }
 
 /** 421 answers every command: the next hop is about to close (RFC 5321 §3.8). */
-async function heard(session: SmtpSession, limitMs: number): Promise<string> {
-  const reply = await session.replies.next(limitMs);
-  if (reply.startsWith('421')) throw new SessionFault('reply', 'the next hop closes', reply);
+async function nextReply(session: SmtpSession, timeoutMs: number): Promise<string> {
+  const reply = await session.replies.next(timeoutMs);
+  if (reply.startsWith('421')) throw new SessionError('reply', 'the next hop closes', reply);
   return reply;
 }
 
 /** What is said to RCPT and DATA after a refused MAIL counts for nothing. Never rejects. */
-async function passOver(
+async function skipReplies(
   session: SmtpSession,
   recipients: number,
   isBinary: boolean,
   limits: CommandLimits,
 ): Promise<void> {
   try {
-    for (let n = 0; n < recipients; n++) await heard(session, limits.replyMs);
+    for (let n = 0; n < recipients; n++) await nextReply(session, limits.replyMs);
     if (isBinary) return;
-    const toData = await heard(session, limits.dataMs);
+    const toData = await nextReply(session, limits.dataMs);
     if (toData.startsWith('3')) session.socket.destroy(); // It waits for a mail that it has refused.
   } catch {
     session.socket.destroy();
@@ -132,8 +132,8 @@ function commandsFor(
   sizeBytes: number,
 ): [string, ...string[]] {
   const isInternational = [sender, ...addresses].some((address) => /[^\x00-\x7f]/.test(address));
-  const isSaid = / SMTPUTF8\b/.test(parameters.mail);
-  const utf8 = isInternational && !isSaid && session.offered('SMTPUTF8') !== null ? ' SMTPUTF8' : ''; // RFC 6531 §3.4
+  const isDeclared = / SMTPUTF8\b/.test(parameters.mail);
+  const utf8 = isInternational && !isDeclared && session.offered('SMTPUTF8') !== null ? ' SMTPUTF8' : ''; // RFC 6531 §3.4
   const size = session.offered('SIZE') === null ? '' : ` SIZE=${sizeBytes}`; // RFC 1870 §6
   return [
     `MAIL FROM:<${sender}>${utf8}${size}${parameters.mail}`,
@@ -183,7 +183,7 @@ async function sendContent(
     for (let at = 0; at < octets.length; at += BLOCK_BYTES) {
       if (held !== null) {
         isLong = true;
-        if (!(await isTaken(session, held, limits.blockMs))) return earlyReply(session, limits);
+        if (!(await isAccepted(session, held, limits.blockMs))) return earlyReply(session, limits);
       }
       held = octets.subarray(at, at + BLOCK_BYTES);
     }
@@ -216,13 +216,13 @@ async function* piecesOf(content: Buffer | Readable): AsyncGenerator<Uint8Array>
 }
 
 /** False: the next hop said something, or is gone. Rejects when it takes nothing for `limitMs`. */
-function isTaken({ socket, replies }: SmtpSession, block: Buffer, limitMs: number): Promise<boolean> {
+function isAccepted({ socket, replies }: SmtpSession, block: Buffer, timeoutMs: number): Promise<boolean> {
   if (replies.isEarly || !socket.writable) return Promise.resolve(false);
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       replies.wake = null;
-      reject(new SessionFault('timeout', 'the next hop takes no more of the mail'));
-    }, limitMs);
+      reject(new SessionError('timeout', 'the next hop takes no more of the mail'));
+    }, timeoutMs);
     const end = (taken: boolean): void => {
       clearTimeout(timer);
       replies.wake = null;
@@ -236,7 +236,7 @@ function isTaken({ socket, replies }: SmtpSession, block: Buffer, limitMs: numbe
 async function earlyReply({ socket, replies }: SmtpSession, limits: CommandLimits): Promise<string> {
   const reply = await replies.next(limits.replyMs);
   socket.destroy();
-  if (reply.startsWith('2')) throw new SessionFault('closed', 'an answer before the end of the mail');
+  if (reply.startsWith('2')) throw new SessionError('closed', 'an answer before the end of the mail');
   return reply;
 }
 
@@ -244,7 +244,7 @@ async function earlyReply({ socket, replies }: SmtpSession, limits: CommandLimit
 async function reset(session: SmtpSession, limits: CommandLimits): Promise<void> {
   session.write(['RSET']);
   try {
-    if ((await heard(session, limits.replyMs)).startsWith('2') && !session.replies.isEarly) return;
+    if ((await nextReply(session, limits.replyMs)).startsWith('2') && !session.replies.isEarly) return;
   } catch {
     // Closed below.
   }

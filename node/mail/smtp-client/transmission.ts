@@ -9,7 +9,7 @@
 import { domainToASCII } from 'node:url';
 import type { SevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
 import type { Envelope, EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import { type Answer, ownAnswer } from './delivery-result.ts';
+import { type DeliveryResult, localResult } from './delivery-result.ts';
 import type { EsmtpParameters } from './session.ts';
 
 export interface NextHopOffer {
@@ -49,7 +49,7 @@ export interface Transmission {
   readonly isBinary: boolean;
 }
 
-type ContentWay = Pick<Transmission, 'sevenBit' | 'isBinary'> & { readonly isEightBit: boolean };
+type ContentEncoding = Pick<Transmission, 'sevenBit' | 'isBinary'> & { readonly isEightBit: boolean };
 
 const NOT_ASCII = /[^\x00-\x7f]/;
 const TOO_LARGE = ['refused', '5.3.4', 'mail is larger than the next hop takes'] as const; // RFC 1870 §6.1
@@ -62,21 +62,21 @@ export function transmissionFor(
   recipients: readonly EnvelopeRecipient[],
   content: ContentFacts,
   offer: NextHopOffer,
-): Transmission | Answer {
+): Transmission | DeliveryResult {
   const refusal = refusalOf(envelope, content, offer);
   if (refusal) return refusal;
-  const way = contentWay(envelope, content, offer);
-  if ('outcome' in way) return way;
+  const encoding = chooseEncoding(envelope, content, offer);
+  if ('outcome' in encoding) return encoding;
   const sender = onTheWire(envelope.sender ?? '', offer);
   const addresses = recipients.map((recipient) => onTheWire(recipient.address, offer));
   if (sender === null || addresses.includes(null)) {
-    return ownAnswer(...NO_UTF8);
+    return localResult(...NO_UTF8);
   }
-  if (UNSENDABLE.test(sender)) return ownAnswer('refused', '5.1.7', 'sender address cannot be sent');
+  if (UNSENDABLE.test(sender)) return localResult('refused', '5.1.7', 'sender address cannot be sent');
   const international = NOT_ASCII.test(sender) || addresses.some((address) => NOT_ASCII.test(address ?? ''));
   // RFC 6531 §3.4; with an internationalised address the session adds the parameter itself.
   const utf8Header = envelope.smtpUtf8 && offer.smtpUtf8 && !international && content.eightBitHeader();
-  const mail = mailParameters(envelope, way, offer) + (utf8Header ? ' SMTPUTF8' : '');
+  const mail = mailParameters(envelope, encoding, offer) + (utf8Header ? ' SMTPUTF8' : '');
   const perRecipient = recipients.map((recipient) => (offer.dsn ? recipientParameters(recipient) : ''));
   const asciiHeader = envelope.smtpUtf8 && !offer.smtpUtf8 && content.eightBitHeader();
   return {
@@ -84,34 +84,38 @@ export function transmissionFor(
     addresses: addresses as string[],
     parameters: { mail, recipients: perRecipient },
     asciiHeader,
-    sevenBit: way.sevenBit,
-    isBinary: way.isBinary,
+    sevenBit: encoding.sevenBit,
+    isBinary: encoding.isBinary,
   };
 }
 
 /** The answer for a recipient whose address cannot be sent to this next hop; the others are not affected (RFC 6531 §3.2). */
-export function refusalOfAddress(address: string, offer: NextHopOffer): Answer | null {
+export function rejectionOfAddress(address: string, offer: NextHopOffer): DeliveryResult | null {
   if (address === '' || UNSENDABLE.test(address))
-    return ownAnswer('refused', '5.1.3', 'recipient address cannot be sent');
-  return onTheWire(address, offer) === null ? ownAnswer(...NO_UTF8) : null;
+    return localResult('refused', '5.1.3', 'recipient address cannot be sent');
+  return onTheWire(address, offer) === null ? localResult(...NO_UTF8) : null;
 }
 
-function refusalOf(envelope: Envelope, content: ContentFacts, offer: NextHopOffer): Answer | null {
+function refusalOf(envelope: Envelope, content: ContentFacts, offer: NextHopOffer): DeliveryResult | null {
   if (offer.sizeBytesMax > 0 && content.sizeBytes > offer.sizeBytesMax) {
-    return ownAnswer(...TOO_LARGE);
+    return localResult(...TOO_LARGE);
   }
   if (envelope.smtpUtf8 && !offer.smtpUtf8 && content.needsUtf8Header()) {
-    return ownAnswer('refused', '5.6.7', 'the next hop does not take internationalised header fields');
+    return localResult('refused', '5.6.7', 'the next hop does not take internationalised header fields');
   }
   // RFC 8689 §4.2.1: without REQUIRETLS at the next hop the mail is not sent there. That the session is encrypted and
   // verified was seen to when it was opened (routes.ts).
   if (envelope.requireTls && !offer.requireTls) {
-    return ownAnswer('refused', '5.7.30', 'the next hop does not support REQUIRETLS');
+    return localResult('refused', '5.7.30', 'the next hop does not support REQUIRETLS');
   }
   return null;
 }
 
-function contentWay(envelope: Envelope, content: ContentFacts, offer: NextHopOffer): ContentWay | Answer {
+function chooseEncoding(
+  envelope: Envelope,
+  content: ContentFacts,
+  offer: NextHopOffer,
+): ContentEncoding | DeliveryResult {
   const isBinary = envelope.body === 'BINARYMIME';
   if (isBinary && offer.binaryMime) return { isBinary, isEightBit: false, sevenBit: false };
   if (!isBinary) {
@@ -127,9 +131,9 @@ function contentWay(envelope: Envelope, content: ContentFacts, offer: NextHopOff
   if (!fits) {
     const what = isBinary ? 'binary' : '8-bit';
     const text = `the next hop does not take ${what} content, and what is signed or encrypted cannot be converted`;
-    return ownAnswer('refused', '5.6.3', text);
+    return localResult('refused', '5.6.3', text);
   }
-  if (offer.sizeBytesMax > 0 && findings.sizeBytes > offer.sizeBytesMax) return ownAnswer(...TOO_LARGE);
+  if (offer.sizeBytesMax > 0 && findings.sizeBytes > offer.sizeBytesMax) return localResult(...TOO_LARGE);
   return { isBinary: false, isEightBit: findings.highOctets > 0, sevenBit: true };
 }
 
@@ -142,11 +146,11 @@ function onTheWire(address: string, offer: NextHopOffer): string | null {
   return NOT_ASCII.test(local) || domain === '' ? null : `${local}@${domain}`;
 }
 
-function mailParameters(envelope: Envelope, way: ContentWay, offer: NextHopOffer): string {
+function mailParameters(envelope: Envelope, encoding: ContentEncoding, offer: NextHopOffer): string {
   let parameters = '';
   // RFC 6152 §2. A sender may have put 8-bit octets into a mail without saying so.
-  if (way.isEightBit) parameters += ' BODY=8BITMIME';
-  if (way.isBinary) parameters += ' BODY=BINARYMIME';
+  if (encoding.isEightBit) parameters += ' BODY=8BITMIME';
+  if (encoding.isBinary) parameters += ' BODY=BINARYMIME';
   if (envelope.requireTls) parameters += ' REQUIRETLS';
   if (offer.dsn) {
     // RFC 3461 §4.3, §4.4

@@ -9,10 +9,10 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { openWebmailLink } from '#node/mail/send/connections/webmail-connection.ts';
-import { serverLine } from '#node/mail/send/webmail/server-client.ts';
+import { openWebmailConnection } from '#node/mail/send/connections/webmail-connection.ts';
+import { serverClient } from '#node/mail/send/webmail/server-client.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
-import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
@@ -70,7 +70,7 @@ async function paired(server: ChildProcess): Promise<WebmailRoute> {
   if (!token) throw new Error('no token');
   const { certificate, key } = await makeTlsIdentity('bench', Date.now());
   const way = { name: 'bench', ...token, identity: { certificate, key } };
-  const line = serverLine(way, dialHost);
+  const line = serverClient(way, dialHost);
   await line.tell('POST', '/pair', { secret: way.secret, owner: 'bench' });
   line.close();
   return way;
@@ -84,8 +84,14 @@ async function deliver(way: WebmailRoute, mails: number, name: string): Promise<
   await Promise.all(
     Array.from({ length: CONNECTIONS }, async () => {
       const socket = connect({ host: way.host, port: way.port, noDelay: true });
-      const dialled = { socket, hostname: way.host, address: way.host, port: way.port, demand: NO_DEMAND };
-      const link = await openWebmailLink(dialled, way, { idleTimeoutMs: READY_MS });
+      const dialled = {
+        socket,
+        hostname: way.host,
+        address: way.host,
+        port: way.port,
+        demand: NO_REQUIREMENT,
+      };
+      const link = await openWebmailConnection(dialled, way, { idleTimeoutMs: READY_MS });
       while (next < mails) {
         const mail = mailFor(next % MAILBOXES, `m.${name}.${next}`, sealed);
         next += 1;

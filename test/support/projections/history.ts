@@ -15,7 +15,11 @@ import {
   cloudServerDecider,
   cloudServerStream,
 } from '#domain/mail/cloud/cloud-server.ts';
-import { DOOR_STREAM, type DoorEvent, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
+import {
+  CONNECTION_POLICY_STREAM,
+  type ConnectionPolicyEvent,
+  connectionPolicyDecider,
+} from '#domain/mail/connection-rules/connection-policy.ts';
 import { type DeviceEvent, deviceDecider, deviceStream } from '#domain/mail/devices/device.ts';
 import { type DkimEvent, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
 import {
@@ -112,7 +116,7 @@ export type Happening = { readonly actor?: string; readonly reason?: string; rea
   | { readonly event: ExternalRequestEvent; readonly requestOf: string }
   | { readonly event: CloudServerEvent; readonly cloud: string }
   | { readonly event: DeviceEvent; readonly device: string }
-  | { readonly event: DoorEvent; readonly door: true }
+  | { readonly event: ConnectionPolicyEvent; readonly door: true }
   | { readonly event: UpgradeEvent; readonly upgrade: true }
   | { readonly event: DkimEvent; readonly dkimOf: string }
   | { readonly event: WebmailAccountEvent; readonly webmailOf: string }
@@ -139,7 +143,8 @@ function encoded(happening: Happening): { stream: string } & ReturnType<typeof e
     return { stream: `reach/${happening.reach}`, ...encodeEvent(reachDecider, happening.event) };
   if ('upgrade' in happening)
     return { stream: UPGRADE_STREAM, ...encodeEvent(upgradeDecider, happening.event) };
-  if ('door' in happening) return { stream: DOOR_STREAM, ...encodeEvent(doorDecider, happening.event) };
+  if ('door' in happening)
+    return { stream: CONNECTION_POLICY_STREAM, ...encodeEvent(connectionPolicyDecider, happening.event) };
   if ('directories' in happening)
     return { stream: DIRECTORIES_STREAM, ...encodeEvent(directoriesDecider, happening.event) };
   if ('timeStamps' in happening)

@@ -1,17 +1,14 @@
 /** The page about mail flow is right about connections: `sealgate door explain` says what stands behind each example. */
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { OPTIONAL_FEATURES, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
+import { connectionPolicyDecider } from '#domain/mail/connection-rules/connection-policy.ts';
+import { connectionRulesService, type ConnectionQuery } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { describe, it } from 'node:test';
-import { doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
-import { DISPENSABLE, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
-import {
-  type ConnectionQuery,
-  connectionRulesService,
-} from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { settingsSchema } from '#node/platform/config/settings.ts';
+import { readFileSync } from 'node:fs';
 import { runWith } from '../../support/node/admin/cli/run-with.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 
 const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
 const section = page.slice(page.indexOf('## Who may connect'), page.indexOf('## What counts as inside'));
@@ -21,7 +18,7 @@ const examples = blocks.flatMap((source) =>
 );
 
 const port = connectionRulesService({
-  models: { connectionPolicy: doorDecider.zero },
+  models: { connectionPolicy: connectionPolicyDecider.zero },
   settings: settingsSchema.parse({}),
   layout: {},
 } as unknown as ServiceDeps);
@@ -46,7 +43,7 @@ describe('docs/guides/mail-flow.md, connections', () => {
       [],
     );
     assert.deepEqual(
-      DISPENSABLE.filter((word) => !section.includes(`\`${word}\``)),
+      OPTIONAL_FEATURES.filter((word) => !section.includes(`\`${word}\``)),
       [],
     );
   });

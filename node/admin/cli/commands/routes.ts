@@ -3,7 +3,7 @@
 import { Resolver } from 'node:dns/promises';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { Output } from '#node/admin/client/api.ts';
-import { explainRoute, type RouteExplained } from '#node/mail/routing/explain-route.ts';
+import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
 import { arg, type Commands, command, option, UsageError } from '../core/command.ts';
 import { type Columns, type Lines, plural, singleLines, table } from '../core/output.ts';
 import { integer } from '../core/values.ts';
@@ -95,14 +95,14 @@ export const commands: Commands = {
   }),
 };
 
-function describeMatch({ row, pattern, passedOver }: RouteExplained): string {
+function describeMatch({ row, pattern, passedOver }: RouteExplanation): string {
   if (row === null) return `no row of send.routes matches ${pattern}, so DNS decides`;
   const rows = passedOver.join(', ');
   const others = passedOver.length > 1 ? `rows ${rows} also match` : `row ${rows} also matches`;
   return `row ${row} of send.routes matches: ${pattern}${rows && ` (${others}; the first match wins)`}`;
 }
 
-async function describeHop({ host, mx, port }: RouteExplained['hops'][number]): Promise<string> {
+async function describeHop({ host, mx, port }: RouteExplanation['hops'][number]): Promise<string> {
   if (mx === null) return `${host}:${port}`;
   const servers = await new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 1 }).resolveMx(mx).then(
     (records) =>

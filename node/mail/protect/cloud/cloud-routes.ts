@@ -1,7 +1,7 @@
 /** Which mail servers in clouds a mail goes to: into a mailbox there, or by way of one to the world. */
 
 import type { CloudOrigin, Zone } from '#domain/formats/smtp/envelope.ts';
-import type { CloudWays } from '#domain/mail/cloud/cloud-routes.ts';
+import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CloudServersProjection } from '#projections/cloud-servers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -15,10 +15,10 @@ interface Mail {
 }
 
 /** Undefined: to none. */
-export function cloudWaysOf(
+export function cloudRoutingOf(
   servers: CloudServersProjection,
   { zone, cloud, sender, recipients }: Mail,
-): CloudWays | undefined {
+): CloudRouting | undefined {
   if (!servers.takesMail) return undefined;
   // Reports and notices go to the sender.
   const mailboxes = [...recipients, ...(sender === null ? [] : [sender])].flatMap(
@@ -39,7 +39,7 @@ export function organisationOfCloud(models: Models, { server }: CloudOrigin): st
 }
 
 /** Who sends by one customer of a cloud is not believed to be of another. */
-export function peopleOfCloud(models: Models, cloud: CloudOrigin | undefined): (address: string) => boolean {
+export function isUserOfCloud(models: Models, cloud: CloudOrigin | undefined): (address: string) => boolean {
   if (!cloud) return () => true;
   const domains = models.cloudServers.get(cloud.server)?.settings.domains ?? [];
   return (address) => domains.includes(address.slice(address.lastIndexOf('@') + 1).toLowerCase());

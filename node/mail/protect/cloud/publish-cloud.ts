@@ -37,7 +37,7 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
     const sealedTo = readFileSync(layout.queuePublicKey);
     const state = `${version} ${sealedTo.toString('base64')}`;
     if (state === published) return;
-    const ways = await Promise.all(servers.map((server) => wayOf(server, keys)));
+    const ways = await Promise.all(servers.map((server) => routeOf(server, keys)));
     const file: CloudFile = { v: 1, servers: ways };
     replaceFile(layout.queueCloud, Buffer.concat(new Sealer(sealedTo).whole(file, [])), FILE_MODE);
     // Last: what comes in can go out again.
@@ -75,7 +75,7 @@ function peerOf({ name, settings, words, certificate, returns }: NamedCloudServe
   };
 }
 
-async function wayOf(
+async function routeOf(
   { name, settings, words, certificate, returns }: NamedCloudServer,
   keys: Pick<KeysPort, 'openToken'>,
 ): Promise<CloudRoute> {

@@ -2,7 +2,7 @@
 
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
-import type { FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -13,24 +13,24 @@ interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
-type Answer = (question: string, params: unknown) => Promise<unknown>;
+type RequestHandler = (request: string, params: unknown) => Promise<unknown>;
 
 /** The same answers; by the questions about mails it is seen where they are from. */
-export function notingArrivals(ports: Ports, answer: Answer): Answer {
-  const note = arrivalNoter(ports);
-  return (question, params) => {
-    const origin = question === 'facts' ? (params as FactsQuestion).cloud : undefined;
-    if (origin) note(origin);
-    return answer(question, params);
+export function recordingArrivals(ports: Ports, answer: RequestHandler): RequestHandler {
+  const record = arrivalRecorder(ports);
+  return (request, params) => {
+    const origin = request === 'facts' ? (params as FactsRequest).cloud : undefined;
+    if (origin) record(origin);
+    return answer(request, params);
   };
 }
 
-function arrivalNoter({ models, ledger, node, nowMs, log }: Ports): (origin: CloudOrigin) => void {
-  const underWay = new Set<string>();
+function arrivalRecorder({ models, ledger, node, nowMs, log }: Ports): (origin: CloudOrigin) => void {
+  const inFlight = new Set<string>();
   return ({ server, by }) => {
     const known = models.cloudServers.get(server);
-    if (by !== 'tenant' || !known || known.passed.arrival !== undefined || underWay.has(server)) return;
-    underWay.add(server);
+    if (by !== 'tenant' || !known || known.passed.arrival !== undefined || inFlight.has(server)) return;
+    inFlight.add(server);
     const at = nowMs();
     const command = { type: 'PassCloudTest', test: 'arrival', at } as const;
     const meta = {
@@ -44,6 +44,6 @@ function arrivalNoter({ models, ledger, node, nowMs, log }: Ports): (origin: Clo
       .catch((error: Error) =>
         log.warn({ server, error: error.message }, 'arrival from a cloud not recorded'),
       )
-      .finally(() => underWay.delete(server));
+      .finally(() => inFlight.delete(server));
   };
 }

@@ -22,24 +22,24 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { openSecret } from '../context/context.ts';
-import { readPeople } from './ldap-lookup.ts';
-import { type PeopleDirectory, together } from './user-directory.ts';
+import { lookUpUsers } from './ldap-lookup.ts';
+import { mergeFacts, type UserDirectory } from './user-directory.ts';
 
 const WAIT_MS = 5000; // A mail is held up by a slow directory no longer; the answer serves the next try.
-const ANSWER_MS = 10_000; // Of one server.
-const SILENT_MS = 20_000; // Mails that wait are tried again within half a minute.
-const PEOPLE_MAX = 20; // In one question.
-const ANSWERS_MAX = 50_000; // Of a busy hour; an answer is some hundred octets.
+const SERVER_TIMEOUT_MS = 10_000; // Of one server.
+const BACKOFF_MS = 20_000; // Mails that wait are tried again within half a minute.
+const BATCH_SIZE_MAX = 20; // In one question.
+const ENTRIES_MAX = 50_000; // Of a busy hour; an answer is some hundred octets.
 
-interface Answer {
+interface CacheEntry {
   readonly atMs: number;
   /** Null: it knows nobody with the address. */
   readonly person: PersonFacts | null;
 }
 
-interface Asked {
+interface DirectoryState {
   /** By `addressKey`. */
-  readonly answers: LRUCache<string, Answer>;
+  readonly answers: LRUCache<string, CacheEntry>;
   /** Null: it answers. */
   silence: { readonly untilMs: number; readonly why: string } | null;
   /** That answered last: it is asked first. */
@@ -47,7 +47,7 @@ interface Asked {
   readonly ask: (addresses: readonly string[]) => Promise<void>;
 }
 
-interface AskedPeoplePorts {
+interface DirectoryCachePorts {
   readonly models: Pick<ReadModels, 'directory' | 'directories' | 'people' | 'reach'>;
   readonly fetch: Pick<FetchPort, 'searchDirectory'>;
   readonly keys: Pick<KeysPort, 'openToken'>;
@@ -55,7 +55,7 @@ interface AskedPeoplePorts {
 }
 
 /** What one directory says of somebody, as rules are told it. */
-export interface Said {
+export interface DirectoryFacts {
   readonly directory: string;
   readonly person: PersonFacts;
   /** When it said so; null: it has not. */
@@ -64,25 +64,26 @@ export interface Said {
   readonly silence: string;
 }
 
-export interface AskedPeople extends PeopleDirectory {
+export interface DirectoryCache extends UserDirectory {
   /** Of those that are asked about this person; those whose list is up to date are not. */
-  saidOf(address: string): readonly Said[];
+  saidOf(address: string): readonly DirectoryFacts[];
 }
 
-export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): AskedPeople {
+export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCachePorts): DirectoryCache {
   // By the settings themselves: what another server or filter has said does not count any more.
-  const states = new WeakMap<DirectorySettings, Asked>();
+  const states = new WeakMap<DirectorySettings, DirectoryState>();
 
-  function stateOf(settings: DirectorySettings): Asked {
+  function stateOf(settings: DirectorySettings): DirectoryState {
     const known = states.get(settings);
     if (known) return known;
-    const ask = inBatches(PEOPLE_MAX, (people) => read(settings, made, people));
-    const made: Asked = { answers: boundedCache(ANSWERS_MAX), silence: null, server: null, ask };
-    states.set(settings, made);
-    return made;
+    const ask = inBatches(BATCH_SIZE_MAX, (people) => read(settings, result, people));
+    const result: DirectoryState = { answers: boundedCache(ENTRIES_MAX), silence: null, server: null, ask };
+    states.set(settings, result);
+    return result;
   }
 
-  const isSilent = ({ silence }: Asked): boolean => silence !== null && silence.untilMs > nowMs();
+  const isUnavailable = ({ silence }: DirectoryState): boolean =>
+    silence !== null && silence.untilMs > nowMs();
 
   /** Tags are the person's own: directories know him without. */
   const known = (address: string): string => addressKey(models.reach.namesOf(address).at(-1) ?? address);
@@ -95,7 +96,9 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
     return condition.kind === 'silent' ? condition.since : 0;
   }
 
-  function askable(address: string): { readonly directory: Directory; readonly lookup: DirectoryLookup }[] {
+  function directoriesFor(
+    address: string,
+  ): { readonly directory: Directory; readonly lookup: DirectoryLookup }[] {
     return models.directories.all().flatMap((directory) => {
       const { lookup } = directory.settings;
       if (!lookup || listedUntil(directory, address) === Number.POSITIVE_INFINITY) return [];
@@ -104,12 +107,12 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
     });
   }
 
-  function said(directory: Directory, lookup: DirectoryLookup, address: string): Said {
+  function factsFrom(directory: Directory, lookup: DirectoryLookup, address: string): DirectoryFacts {
     const { settings } = directory;
     const state = stateOf(settings);
     const answer = state.answers.get(address);
     const listed = listedUntil(directory, address);
-    const silent = isSilent(state);
+    const silent = isUnavailable(state);
     const answerMs = lookup.answerMinutes * 60_000;
     const countsMs = silent ? Math.max(answerMs, lookup.lastKnownHours * 3_600_000) : answerMs;
     const counts = nowMs() - Math.max(answer?.atMs ?? 0, listed ?? 0) < countsMs;
@@ -129,11 +132,15 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
     };
   }
 
-  async function read(settings: DirectorySettings, state: Asked, people: readonly string[]): Promise<void> {
+  async function read(
+    settings: DirectorySettings,
+    state: DirectoryState,
+    people: readonly string[],
+  ): Promise<void> {
     // Mails ask again while an answer is under way.
     const answerMs = (settings.lookup?.answerMinutes ?? 0) * 60_000;
-    const open = people.filter((one) => nowMs() - (state.answers.get(one)?.atMs ?? 0) >= answerMs);
-    if (open.length === 0 || isSilent(state)) return;
+    const open = people.filter((item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= answerMs);
+    if (open.length === 0 || isUnavailable(state)) return;
     let why = '';
     for (const server of new Set([...(state.server ? [state.server] : []), ...settings.servers])) {
       try {
@@ -141,7 +148,7 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
           ...settings.user,
           password: await openSecret(keys, settings.user.password),
         };
-        const found = await readPeople(fetch, { ...settings, server, user }, open, ANSWER_MS);
+        const found = await lookUpUsers(fetch, { ...settings, server, user }, open, SERVER_TIMEOUT_MS);
         for (const [address, person] of found) state.answers.set(address, { atMs: nowMs(), person });
         Object.assign(state, { silence: null, server });
         return;
@@ -149,12 +156,12 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
         why ||= (error as Error).message;
       }
     }
-    state.silence = { untilMs: nowMs() + SILENT_MS, why };
+    state.silence = { untilMs: nowMs() + BACKOFF_MS, why };
   }
 
-  const saidOf = (written: string): Said[] => {
+  const saidOf = (written: string): DirectoryFacts[] => {
     const address = known(written);
-    return askable(address).map(({ directory, lookup }) => said(directory, lookup, address));
+    return directoriesFor(address).map(({ directory, lookup }) => factsFrom(directory, lookup, address));
   };
 
   return {
@@ -162,17 +169,17 @@ export function askedPeople({ models, fetch, keys, nowMs }: AskedPeoplePorts): A
     about: (address) =>
       saidOf(address)
         .map(({ person }) => person)
-        .reduce(together, models.directory.about(models.reach.namesOf(address))),
+        .reduce(mergeFacts, models.directory.about(models.reach.namesOf(address))),
     async ask(addresses) {
       const people = new Map<DirectorySettings, string[]>();
       for (const address of new Set(addresses.map(known)))
-        for (const { directory, lookup } of askable(address)) {
+        for (const { directory, lookup } of directoriesFor(address)) {
           const { settings } = directory;
-          if (said(directory, lookup, address).person.unknown?.because === 'not-asked')
+          if (factsFrom(directory, lookup, address).person.unknown?.because === 'not-asked')
             people.set(settings, [...(people.get(settings) ?? []), address]);
         }
-      const asked = Promise.all([...people].map(([settings, own]) => stateOf(settings).ask(own)));
-      await Promise.race([asked, wait(WAIT_MS, undefined, { ref: false })]);
+      const queries = Promise.all([...people].map(([settings, own]) => stateOf(settings).ask(own)));
+      await Promise.race([queries, wait(WAIT_MS, undefined, { ref: false })]);
     },
   };
 }
@@ -185,7 +192,7 @@ function inBatches(
   let last: Promise<void> = Promise.resolve();
   let next: { readonly all: Set<string>; readonly done: Promise<void> } | null = null;
 
-  async function askAll(all: ReadonlySet<string>): Promise<void> {
+  async function runAll(all: ReadonlySet<string>): Promise<void> {
     const list = [...all];
     for (let at = 0; at < list.length; at += sizeMax) await ask(list.slice(at, at + sizeMax));
   }
@@ -195,12 +202,12 @@ function inBatches(
       const all = new Set<string>();
       const begin = (): Promise<void> => {
         next = null;
-        return askAll(all);
+        return runAll(all);
       };
       last = last.then(begin, begin);
       next = { all, done: last };
     }
-    for (const one of some) next.all.add(one);
+    for (const item of some) next.all.add(item);
     return next.done;
   };
 }

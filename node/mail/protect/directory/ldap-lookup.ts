@@ -19,12 +19,12 @@ import type {
   FetchPort,
 } from '#node/platform/fetch/port.ts';
 import { PRIMARY_GROUP_ATTRIBUTES, withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
-import { together } from './user-directory.ts';
+import { mergeFacts } from './user-directory.ts';
 
 /** RFC 4511, appendix A: it is on another server, it is not there for this user, he may not search it. */
-const CLOSED = ['10', '32', '50'];
+const ACCESS_DENIED_CODES = ['10', '32', '50'];
 
-const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 const ENTRIES_MAX = 5000; // Groups of one person; Windows itself lets nobody sign in who is in more than about a thousand.
 const NAMES_MAX = 15; // In one filter, each some hundred characters long, up to three times.
 const LEVELS_MAX = 20; // Groups in groups; deeper ones are a mistake, and would take too long.
@@ -37,7 +37,7 @@ const ATTRIBUTES = [
 const GROUP_CLASSES = ['group', 'groupofnames', 'groupofuniquenames', 'posixgroup'];
 const GROUPS = `(|${GROUP_CLASSES.map((name) => `(objectClass=${name})`).join('')})`;
 
-export interface PeopleServer
+export interface DirectoryServer
   extends Pick<DirectorySettings, 'startTls' | 'authority' | 'follow' | 'base' | 'peopleFilter' | 'columns'> {
   readonly server: string;
   /** `password` in clear. */
@@ -45,41 +45,41 @@ export interface PeopleServer
 }
 
 /** The directory gave no answer, or no whole one. */
-class NoAnswer extends Error {
+class LookupError extends Error {
   constructor({ detail }: Pick<FetchFailure, 'detail'>) {
     super(detail);
   }
 }
 
 /** `null`: it does not know the address. By `addressKey`. Rejects with `NoAnswer`. */
-export async function readPeople(
+export async function lookUpUsers(
   fetch: Pick<FetchPort, 'searchDirectory'>,
-  server: PeopleServer,
+  server: DirectoryServer,
   addresses: readonly string[],
   withinMs: number,
 ): Promise<ReadonlyMap<string, PersonFacts | null>> {
   const endMs = performance.now() + withinMs;
   const common = (): Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'> => {
     const timeoutMs = Math.ceil(endMs - performance.now());
-    if (timeoutMs <= 0) throw new NoAnswer({ detail: `no answer within ${withinMs} ms` });
+    if (timeoutMs <= 0) throw new LookupError({ detail: `no answer within ${withinMs} ms` });
     return {
       server: server.server.replace(/\/$/, ''),
       startTls: server.startTls,
       follow: server.follow,
       ...(server.authority !== null && { trust: server.authority }),
       ...(server.user && { user: server.user }),
-      ...{ timeoutMs, bytesMax: ANSWER_BYTES_MAX, entriesMax: ENTRIES_MAX },
+      ...{ timeoutMs, bytesMax: RESPONSE_BYTES_MAX, entriesMax: ENTRIES_MAX },
     };
   };
   const base = await baseOf(server.base, common(), fetch);
-  if (typeof base !== 'string') throw new NoAnswer(base);
+  if (typeof base !== 'string') throw new LookupError(base);
   const searchBelow = (place: string, filter: string, attributes: readonly string[]) =>
     fetch.searchDirectory({ ...common(), base: place, scope: 'sub', filter, attributes, inPages: true });
-  let placeOfGroups = domainAbove(base);
+  let groupBase = domainAbove(base);
   const searchGroups = async (filter: string, attributes: readonly string[]) => {
-    const end = await searchBelow(placeOfGroups, filter, attributes);
-    if (placeOfGroups === base || !isClosed(end)) return entriesIn(end);
-    placeOfGroups = base;
+    const result = await searchBelow(groupBase, filter, attributes);
+    if (groupBase === base || !isAccessDenied(result)) return entriesIn(result);
+    groupBase = base;
     return entriesIn(await searchBelow(base, filter, attributes));
   };
   const wanted = new Set(addresses.map(addressKey));
@@ -108,13 +108,13 @@ export async function readPeople(
       groups: await groupsOf(entry, searchGroups),
     };
     // Several entries may have one address.
-    for (const address of own) found.set(address, together(found.get(address) ?? UNLISTED, person));
+    for (const address of own) found.set(address, mergeFacts(found.get(address) ?? UNLISTED, person));
   }
   return found;
 }
 
 function entriesIn(end: DirectoryResult): readonly DirectoryEntry[] {
-  if (end.kind !== 'ok') throw new NoAnswer(end);
+  if (end.kind !== 'ok') throw new LookupError(end);
   return end.entries;
 }
 
@@ -132,7 +132,7 @@ function addressesOf(entry: DirectoryEntry): readonly string[] {
 function attributesOf(entry: DirectoryEntry, columns: readonly string[]): PersonFacts['attributes'] {
   const found = new Map<string, string[]>();
   for (const title of Object.keys(entry.attributes)) {
-    const column = columns.find((one) => one.toLowerCase() === title);
+    const column = columns.find((item) => item.toLowerCase() === title);
     if (column === undefined && standardAttribute(title) === null) continue;
     const name = attributeName(column ?? title);
     const values = textsOf(entry, title).flatMap(valuesIn);
@@ -157,13 +157,13 @@ async function groupsOf(
   const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${filterText(uid)})`);
   for (let level = 0; below.length > 0; level += 1) {
     if (level === LEVELS_MAX)
-      throw new NoAnswer({ detail: `groups in groups, more than ${LEVELS_MAX} deep` });
+      throw new LookupError({ detail: `groups in groups, more than ${LEVELS_MAX} deep` });
     const above: string[] = [];
     for (let at = 0; at < below.length; at += NAMES_MAX) {
       const members = below.slice(at, at + NAMES_MAX).map(filterText);
-      const asked = members.flatMap((dn) => [`(member=${dn})`, `(uniqueMember=${dn})`]);
+      const queries = members.flatMap((dn) => [`(member=${dn})`, `(uniqueMember=${dn})`]);
       const more = level === 0 && at === 0 ? accounts : [];
-      const groups = await search(`(&${GROUPS}(|${[...asked, ...more].join('')}))`, ['cn']);
+      const groups = await search(`(&${GROUPS}(|${[...queries, ...more].join('')}))`, ['cn']);
       above.push(...groups.map(({ dn }) => oneLine(dn)));
     }
     below = take(above);
@@ -175,5 +175,7 @@ async function groupsOf(
  * Groups are searched in the whole domain above the people, by a reading and by a question alike, unless the user cannot get there.
  * Not after a limit, or a fault of a server that it refers to: there are groups then, and people would fall out of them.
  */
-export const isClosed = (end: DirectoryResult): boolean =>
-  end.kind === 'failed' && CLOSED.includes(end.code ?? '') && !end.detail.includes('which it refers to');
+export const isAccessDenied = (end: DirectoryResult): boolean =>
+  end.kind === 'failed' &&
+  ACCESS_DENIED_CODES.includes(end.code ?? '') &&
+  !end.detail.includes('which it refers to');

@@ -3,7 +3,7 @@
  */
 import type { Author } from '#domain/mail/author.ts';
 import { type PersonFacts, UNLISTED, type UnknownPerson } from '#domain/policy/facts.ts';
-import type { FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 /**
  * Shape:  canonical address → attributes by their names in domain/users/attribute-names.ts, and all groups, those that the
@@ -15,26 +15,26 @@ import type { FactsQuestion } from '#node/mail/protect/pipeline/contracts/reques
  *
  * `directory-cache.ts` answers from the lists of operators and from directories.
  */
-export interface PeopleDirectory {
+export interface UserDirectory {
   about(address: string): PersonFacts;
   ask(addresses: readonly string[]): Promise<void>;
 }
 
 /** Of the envelope sender and of who wrote the mail: a condition about the sender holds for either. */
 export function senderPerson(
-  directory: PeopleDirectory,
-  { sender, zone }: Pick<FactsQuestion, 'sender' | 'zone'>,
+  directory: UserDirectory,
+  { sender, zone }: Pick<FactsRequest, 'sender' | 'zone'>,
   { address }: Author,
   isOurs: boolean,
 ): PersonFacts {
   // Anybody outside can write an address of ours there: it is in no group of ours.
   const proven = zone === 'outside' && isOurs ? null : sender;
-  const both = new Set([proven, address].filter((one) => one !== null));
-  const [first = UNLISTED, second] = [...both].map((one) => directory.about(one));
-  return second ? together(first, second) : first;
+  const both = new Set([proven, address].filter((item) => item !== null));
+  const [first = UNLISTED, second] = [...both].map((item) => directory.about(item));
+  return second ? mergeFacts(first, second) : first;
 }
 
-export function together(a: PersonFacts, b: PersonFacts): PersonFacts {
+export function mergeFacts(a: PersonFacts, b: PersonFacts): PersonFacts {
   const names = new Set([...Object.keys(a.attributes), ...Object.keys(b.attributes)]);
   const valuesIn = ({ attributes }: PersonFacts, name: string): readonly string[] =>
     Object.hasOwn(attributes, name) ? (attributes[name] ?? []) : [];

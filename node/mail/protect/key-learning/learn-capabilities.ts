@@ -9,7 +9,7 @@ import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerDecider } from '#domain/pki/partners/partner.ts';
-import type { Announced } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
@@ -20,12 +20,12 @@ interface LearnPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | '
 }
 
 /** Takes what came with a mail; the caller has seen that its signature is valid and its signer the sender. */
-export type Learn = (announced: Announced) => void;
+export type Learn = (announced: SignerAnnouncement) => void;
 
-export function learner({ models, feed, ledger, outbox, node, log, nowMs }: LearnPorts): Learn {
-  const underWay = new Set<string>();
+export function capabilityLearner({ models, feed, ledger, outbox, node, log, nowMs }: LearnPorts): Learn {
+  const inFlight = new Set<string>();
   /** What waits in the outbox, by address: the next mails announce the same. */
-  const kept = new Map<string, string>();
+  const pending = new Map<string, string>();
 
   async function record(command: ReturnType<typeof commandOf>): Promise<void> {
     const meta = {
@@ -34,11 +34,11 @@ export function learner({ models, feed, ledger, outbox, node, log, nowMs }: Lear
       reason: 'announced in a signed mail',
       atMs: command.at,
     };
-    const end = await outbox.record({ of: 'partner', command, meta });
+    const result = await outbox.record({ of: 'partner', command, meta });
     const key = addressKey(command.address);
-    if (end === 'waits') kept.set(key, announcedIn(command));
-    if (end !== 'recorded') return;
-    kept.delete(key);
+    if (result === 'waits') pending.set(key, announcedIn(command));
+    if (result !== 'recorded') return;
+    pending.delete(key);
     await catchUp({ ledger, feed });
   }
 
@@ -47,25 +47,25 @@ export function learner({ models, feed, ledger, outbox, node, log, nowMs }: Lear
     if (capabilities === null) return;
     const key = addressKey(address);
     // People of ours are reached through the inside; a valid signature of theirs from outside is a mail that came back.
-    if (underWay.has(key) || models.people.domainOf(address) !== null) return;
+    if (inFlight.has(key) || models.people.domainOf(address) !== null) return;
     const command = commandOf({ ...announced, capabilities }, nowMs());
     const decision = partnerDecider.decide(command, models.partners.ofAddress(address));
     if (decision.kind === 'refused' || decision.events.length === 0) {
-      kept.delete(key); // It has been recorded since.
+      pending.delete(key); // It has been recorded since.
       return;
     }
-    if (kept.get(key) === announcedIn(command)) return;
-    underWay.add(key);
+    if (pending.get(key) === announcedIn(command)) return;
+    inFlight.add(key);
     record(command)
       .catch((error: Error) => log.warn({ error: error.message }, 'capabilities of a partner not recorded'))
-      .finally(() => underWay.delete(key));
+      .finally(() => inFlight.delete(key));
   };
 }
 
 const announcedIn = ({ capabilities, certificate }: ReturnType<typeof commandOf>): string =>
   JSON.stringify([capabilities, certificate]);
 
-type Capabilities = NonNullable<Announced['capabilities']>;
+type Capabilities = NonNullable<SignerAnnouncement['capabilities']>;
 
 function commandOf(
   {
@@ -73,7 +73,7 @@ function commandOf(
     capabilities,
     certificate,
     signedAtMs,
-  }: Omit<Announced, 'capabilities'> & { capabilities: Capabilities },
+  }: Omit<SignerAnnouncement, 'capabilities'> & { capabilities: Capabilities },
   at: number,
 ) {
   return {

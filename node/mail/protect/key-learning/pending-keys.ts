@@ -10,35 +10,35 @@ import type { MailName } from '../pipeline/contracts/discovered-keys.ts';
 
 const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones have below a hundred.
 
-const PATIENCE_MS = 5_000; // Judging a new certificate asks its authority's servers; the mail does not wait long for them.
+const WAIT_MS = 5_000; // Judging a new certificate asks its authority's servers; the mail does not wait long for them.
 
 /** What is being recorded, by SHA-256 of the certificate or fingerprint of the key. */
-export type Keeping = Map<string, Promise<void>>;
+export type PendingKeys = Map<string, Promise<void>>;
 
-interface KeptPorts {
+interface StoredKeyPorts {
   readonly models: ReadModels;
   readonly feed: Pick<ModelsFeed, 'reached'>;
   readonly ledger: Pick<LedgerPort, 'head'>;
-  readonly keeping: Keeping;
+  readonly keeping: PendingKeys;
 }
 
-export function keptKeys({ models, feed, ledger, keeping }: KeptPorts) {
-  const isKept = (id: string): boolean =>
+export function storedKeyCheck({ models, feed, ledger, keeping }: StoredKeyPorts) {
+  const isStored = (id: string): boolean =>
     !isNewCertificate(models.certificates.get(id)) ||
     models.partnerKeys.get(id) !== null ||
     models.authorities.anchor(id) !== null;
   return async (ids: readonly string[]): Promise<boolean> => {
-    const underWay = ids.flatMap((id) => keeping.get(id) ?? []);
-    if (underWay.length > 0) {
-      const recorded = Promise.all(underWay).then(() => catchUp({ ledger, feed }));
-      await Promise.race([recorded.catch(() => {}), wait(PATIENCE_MS, undefined, { ref: false })]);
+    const inFlight = ids.flatMap((id) => keeping.get(id) ?? []);
+    if (inFlight.length > 0) {
+      const recorded = Promise.all(inFlight).then(() => catchUp({ ledger, feed }));
+      await Promise.race([recorded.catch(() => {}), wait(WAIT_MS, undefined, { ref: false })]);
     }
-    return ids.every(isKept);
+    return ids.every(isStored);
   };
 }
 
 /** Why a certificate or key is in the log: the mail that it came with, as the trace names it and as its sender does. */
-export function cameWith(
+export function importReason(
   { spoolId, messageId }: MailName,
   how: 'with the signed mail' | 'with the mail' | 'attached to the mail',
 ): string {

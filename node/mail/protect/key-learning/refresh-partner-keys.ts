@@ -5,37 +5,37 @@
  * A key comes round every ROUND_MS, and is fetched when the last answer is older than NEWS_MS (node/pki/key-search/partner-key-search.ts).
  */
 
-import type { NewsJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const ROUND_MS = 4 * 3_600_000;
+const CYCLE_MS = 4 * 3_600_000;
 const POLL_MS = 5_000;
-const PER_LOOK_MAX = 15; // Three a second; keys.openpgp.org allows five.
+const PER_RUN_MAX = 15; // Three a second; keys.openpgp.org allows five.
 
-export interface PartnerNewsPorts {
+export interface RefreshPorts {
   readonly models: Pick<ReadModels, 'partnerKeys' | 'keySearch' | 'reach'>;
   readonly search: Pick<PartnerKeySearch, 'refresh'>;
   /** Reads what was found, in a worker, and records it. False: that failed. */
-  readonly read: (job: NewsJob) => Promise<boolean>;
+  readonly read: (job: KeyUpdateJob) => Promise<boolean>;
   /** Whether this gateway does it, of all that could. */
   readonly leads: () => Promise<boolean>;
 }
 
-export function refreshPartnerKeysJob(ports: PartnerNewsPorts): Job {
+export function refreshPartnerKeysJob(ports: RefreshPorts): Job {
   const { models, leads } = ports;
-  let round: KnownPartnerKey[] = [];
-  let perLook = 0;
+  let cycle: KnownPartnerKey[] = [];
+  let perRun = 0;
 
   async function run(signal: AbortSignal): Promise<void> {
     if (models.keySearch.search.sources.length === 0 || !(await leads())) return;
-    if (round.length === 0) {
-      round = keysInUse(models);
-      perLook = Math.min(Math.ceil((round.length * POLL_MS) / ROUND_MS), PER_LOOK_MAX);
+    if (cycle.length === 0) {
+      cycle = keysInUse(models);
+      perRun = Math.min(Math.ceil((cycle.length * POLL_MS) / CYCLE_MS), PER_RUN_MAX);
     }
-    for (const key of round.splice(0, perLook)) if (!signal.aborted) await refresh(key, ports, signal);
+    for (const key of cycle.splice(0, perRun)) if (!signal.aborted) await refresh(key, ports, signal);
   }
 
   return { name: 'refresh OpenPGP keys', intervalMs: POLL_MS, run };
@@ -43,7 +43,7 @@ export function refreshPartnerKeysJob(ports: PartnerNewsPorts): Job {
 
 async function refresh(
   { fingerprint, facts }: KnownPartnerKey,
-  { search, read }: PartnerNewsPorts,
+  { search, read }: RefreshPorts,
   signal: AbortSignal,
 ): Promise<void> {
   const [address = ''] = facts.addresses;
@@ -59,7 +59,7 @@ async function refresh(
 }
 
 /** Trusted keys, also those that only sign, and keys that are assigned to an address or domain. */
-function keysInUse({ partnerKeys, reach }: PartnerNewsPorts['models']): KnownPartnerKey[] {
+function keysInUse({ partnerKeys, reach }: RefreshPorts['models']): KnownPartnerKey[] {
   const assigned = new Set([...reach.all()].flatMap(({ keys }) => keys.map(({ key }) => key)));
   return [...partnerKeys.all()].filter(
     ({ status, fingerprint }) =>

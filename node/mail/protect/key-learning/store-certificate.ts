@@ -10,36 +10,39 @@ import { type CertificateCommand, isNewCertificate } from '#domain/pki/certifica
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import type { Announced } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { Learn } from './learn-capabilities.ts';
-import { cameWith, type Keeping } from './pending-keys.ts';
+import { importReason, type PendingKeys } from './pending-keys.ts';
 
-interface KeepPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
+interface ImportPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly judge: Pick<CertificateValidator, 'pathToEncrypt'>;
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
-  readonly keeping: Keeping;
+  readonly keeping: PendingKeys;
 }
 
-export function certificateKeeper(ports: KeepPorts): Learn {
+export function certificateImporter(ports: ImportPorts): Learn {
   const { models, judge, keeping, log } = ports;
 
-  async function keep({ address, forAnswers, isAttached = false, mail }: Announced): Promise<void> {
+  async function store({ address, forAnswers, isAttached = false, mail }: SignerAnnouncement): Promise<void> {
     if (forAnswers === null) return;
     const { path, problem } = await judge.pathToEncrypt(forAnswers.certificate, forAnswers.others);
-    const reason = cameWith(mail, isAttached ? 'attached to the mail' : 'with the signed mail');
+    const reason = importReason(mail, isAttached ? 'attached to the mail' : 'with the signed mail');
     // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
     if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;
     const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
     // The anchor at the end is here already; the leaf comes last, so that it is never without its path.
     const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
     for (const certificate of withoutAnchor.filter(isNew).reverse()) {
-      const end = await ports.outbox.record({ of: 'certificate', ...recordOf(ports, certificate, reason) });
-      if (end !== 'recorded') return;
+      const result = await ports.outbox.record({
+        of: 'certificate',
+        ...recordOf(ports, certificate, reason),
+      });
+      if (result !== 'recorded') return;
     }
     await catchUp(ports);
     log.info({ address, mail: mail.spoolId }, 'kept the certificate of a partner');
@@ -51,16 +54,16 @@ export function certificateKeeper(ports: KeepPorts): Learn {
     if (forAnswers === null || models.people.domainOf(address) !== null) return;
     const { sha256 } = cachedCertificate(forAnswers.certificate);
     if (keeping.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
-    const kept = keep(announced)
+    const pending = store(announced)
       .catch((error: Error) =>
         log.warn({ error: error.message, address }, 'certificate of a signed mail not kept'),
       )
       .finally(() => keeping.delete(sha256));
-    keeping.set(sha256, kept);
+    keeping.set(sha256, pending);
   };
 }
 
-function recordOf({ models, node, nowMs }: KeepPorts, certificate: X509Certificate, reason: string) {
+function recordOf({ models, node, nowMs }: ImportPorts, certificate: X509Certificate, reason: string) {
   const at = nowMs();
   const facts = factsOfCertificate(certificate, null);
   const command: Extract<CertificateCommand, { type: 'ImportCertificate' }> = {

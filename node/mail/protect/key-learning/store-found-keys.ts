@@ -23,7 +23,7 @@ import { type CommandMeta, execute, isLogUnavailable } from '#node/storage/ledge
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 
-export interface KeepFoundPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
+export interface FoundKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
   readonly judge: Pick<CertificateValidator, 'pathToEncrypt'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
 }
@@ -31,21 +31,21 @@ export interface KeepFoundPorts extends Pick<ProtectContext, 'node' | 'models' |
 const ORIGINS = { wkd: 'wkd', hkp: 'hkp', vks: 'hkp', dane: 'dane', ldap: 'ldap' } as const;
 
 /** Of one partner after the other: what one mail has found is there for the next one. */
-export function foundKeyKeeper(ports: KeepFoundPorts): (found: FoundKeys) => Promise<void> {
-  const underWay = new Map<string, Promise<void>>();
+export function foundKeyImporter(ports: FoundKeyPorts): (found: FoundKeys) => Promise<void> {
+  const inFlight = new Map<string, Promise<void>>();
   return (found) => {
     const key = addressKey(found.address);
-    const before = underWay.get(key) ?? Promise.resolve();
-    const kept = before.catch(() => {}).then(() => keep(ports, found));
-    underWay.set(key, kept);
-    return kept.finally(() => {
-      if (underWay.get(key) === kept) underWay.delete(key);
+    const before = inFlight.get(key) ?? Promise.resolve();
+    const pending = before.catch(() => {}).then(() => store(ports, found));
+    inFlight.set(key, pending);
+    return pending.finally(() => {
+      if (inFlight.get(key) === pending) inFlight.delete(key);
     });
   };
 }
 
 /** Resolves when the read models show what was recorded. Rejects when the log takes no changes: the mail waits then. */
-async function keep(ports: KeepFoundPorts, found: FoundKeys): Promise<void> {
+async function store(ports: FoundKeyPorts, found: FoundKeys): Promise<void> {
   const { models, nowMs } = ports;
   const source = models.keySearch.search.sources.find(({ name }) => name === found.source);
   // A refresh brings only what the owner added to a known key, and counts for every address.
@@ -57,8 +57,8 @@ async function keep(ports: KeepFoundPorts, found: FoundKeys): Promise<void> {
     atMs: nowMs(),
   };
   try {
-    for (const der of found.certificates) await keepCertificate(ports, found, source, der, meta);
-    for (const key of found.openPgp) await keepOpenPgp(ports, found, key, source, meta);
+    for (const der of found.certificates) await storeCertificate(ports, found, source, der, meta);
+    for (const key of found.openPgp) await storeOpenPgpKey(ports, found, key, source, meta);
     await catchUp(ports);
   } catch (error) {
     if (!isLogUnavailable(error)) throw error;
@@ -67,8 +67,8 @@ async function keep(ports: KeepFoundPorts, found: FoundKeys): Promise<void> {
   }
 }
 
-async function keepCertificate(
-  ports: KeepFoundPorts,
+async function storeCertificate(
+  ports: FoundKeyPorts,
   { address, certificates }: FoundKeys,
   source: KeySource,
   der: Uint8Array,
@@ -77,8 +77,8 @@ async function keepCertificate(
   const { models, judge } = ports;
   const leaf = cachedCertificate(der);
   const facts = factsOfCertificate(leaf, null);
-  const isTheirs = facts.addresses.some((one) => addressKey(one) === addressKey(address));
-  if (!isTheirs || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
+  const hasAddress = facts.addresses.some((item) => addressKey(item) === addressKey(address));
+  if (!hasAddress || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
   const { path, problem, isIssuerUnavailable } = await judge.pathToEncrypt(der, certificates);
   // Whether it is revoked is asked again by each mail; one that nobody can tell it of waits.
   const isGood = path !== null && (problem === null || problem === 'revocation-unknown');
@@ -101,15 +101,15 @@ async function keepCertificate(
     const own = { ...meta, requestId: `${meta.requestId}|${its.sha256}` };
     await execute(ports.ledger, certificateDecider, certificateStream(its.sha256), command, own);
   }
-  const said = models.certificates.get(facts.sha256)?.trust ?? 'by-path';
-  if (!isVouchedFor || said !== 'by-path') return;
+  const currentTrust = models.certificates.get(facts.sha256)?.trust ?? 'by-path';
+  if (!isVouchedFor || currentTrust !== 'by-path') return;
   const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
   const own = { ...meta, requestId: `${meta.requestId}|${facts.sha256}|trust` };
   await execute(ports.ledger, certificateDecider, certificateStream(facts.sha256), trust, own);
 }
 
-async function keepOpenPgp(
-  ports: KeepFoundPorts,
+async function storeOpenPgpKey(
+  ports: FoundKeyPorts,
   { address, mail }: FoundKeys,
   { fingerprint, facts, revoked }: FoundKeys['openPgp'][number],
   source: KeySource,
@@ -126,10 +126,10 @@ async function keepOpenPgp(
     at: meta.atMs,
   } as const;
   const own = { ...meta, requestId: `${meta.requestId}|${fingerprint}` };
-  const done = await execute(ports.ledger, partnerKeyDecider, stream, command, own);
-  if (done.kind === 'refused' || !mail || !source.vouches || done.state.status !== 'untrusted') return;
+  const result = await execute(ports.ledger, partnerKeyDecider, stream, command, own);
+  if (result.kind === 'refused' || !mail || !source.vouches || result.state.status !== 'untrusted') return;
   // One that came by mail before may name others, for whom nobody vouches.
-  const names = done.state.facts.addresses.map(addressKey);
+  const names = result.state.facts.addresses.map(addressKey);
   if (names.some((name) => name !== addressKey(address))) return;
   const trust = { type: 'TrustPartnerKey', at: meta.atMs } as const;
   await execute(ports.ledger, partnerKeyDecider, stream, trust, {

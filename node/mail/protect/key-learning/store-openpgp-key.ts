@@ -10,7 +10,7 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import { cameWith, type Keeping } from './pending-keys.ts';
+import { importReason, type PendingKeys } from './pending-keys.ts';
 
 /** Anybody can make keys and sign with them: beyond this many that nobody decided about, the log takes no more. */
 const UNDECIDED_MAX = 500;
@@ -20,22 +20,22 @@ const UNSIGNED_MAX = 100;
 const UPDATE_MS = 86_400_000; // People prolong a key once a year.
 const UPDATES_MAX = 10_000; // Partners who prolong theirs on one day, many times over.
 
-interface KeepKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs' | 'log'> {
+interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs' | 'log'> {
   readonly outbox: Pick<Outbox, 'record'>;
-  readonly keeping: Keeping;
+  readonly keeping: PendingKeys;
 }
 
 /** The caller has seen that the key names the address, and that its owner made all that is new in it. */
-export type KeepOpenPgpKey = (sent: SentKey) => void;
+export type ImportOpenPgpKey = (sent: SentKey) => void;
 
-export function openPgpKeyKeeper({
+export function openPgpKeyImporter({
   models,
   outbox,
   keeping,
   node,
   log,
   nowMs,
-}: KeepKeyPorts): KeepOpenPgpKey {
+}: ImportKeyPorts): ImportOpenPgpKey {
   const updatedAtMs = boundedCache<number>(UPDATES_MAX);
   const undecided = (): number => {
     let count = 0;
@@ -44,7 +44,7 @@ export function openPgpKeyKeeper({
   };
 
   /** Why a key that is not known is left where it is; null: it is kept. */
-  function whyNot({ address, signed, sentAtMs, revoked, facts }: SentKey): string | null {
+  function skipReason({ address, signed, sentAtMs, revoked, facts }: SentKey): string | null {
     const { usages } = facts;
     if (revoked || usages.length === 0 || (!signed && !usages.includes('encrypt'))) return 'it is of no use';
     const known = models.partnerKeys.ofAddress(address);
@@ -55,7 +55,7 @@ export function openPgpKeyKeeper({
   }
 
   /** The same of a newer copy. Its owner can make one with each mail, and each is an event with the whole key. */
-  function whyNotAgain(
+  function skipUpdateReason(
     { status, fingerprint }: KnownPartnerKey,
     revoked: boolean,
     at: number,
@@ -71,7 +71,7 @@ export function openPgpKeyKeeper({
     if (keeping.has(fingerprint) || models.people.domainOf(address) !== null) return;
     const at = nowMs();
     const known = models.partnerKeys.get(fingerprint);
-    const why = known ? whyNotAgain(known, revoked, at) : whyNot(sent);
+    const why = known ? skipUpdateReason(known, revoked, at) : skipReason(sent);
     if (why !== null) {
       log.info({ address, fingerprint, why }, 'OpenPGP key of a mail not kept');
       return;
@@ -79,14 +79,14 @@ export function openPgpKeyKeeper({
     const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;
     const decision = partnerKeyDecider.decide(command, known ?? partnerKeyDecider.zero);
     if (decision.kind === 'refused' || decision.events.length === 0) return;
-    const reason = cameWith(mail, signed ? 'with the signed mail' : 'with the mail');
+    const reason = importReason(mail, signed ? 'with the signed mail' : 'with the mail');
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: at };
     updatedAtMs.set(fingerprint, at);
-    const kept = outbox
+    const pending = outbox
       .record({ of: 'partner-key', command, meta })
       .then(() => {})
       .catch((error: Error) => log.warn({ error: error.message }, 'OpenPGP key of a mail not kept'))
       .finally(() => keeping.delete(fingerprint));
-    keeping.set(fingerprint, kept);
+    keeping.set(fingerprint, pending);
   };
 }

@@ -21,7 +21,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type EndingMail, sendEndingMail } from './system-mail.ts';
+import { type InternalNotice, sendInternalNotice } from './system-mail.ts';
 
 const POLL_MS = 3_600_000;
 const PARTNER_MS = 14 * 86_400_000; // Time to ask for a new one; a partner who writes has sent it by then.
@@ -36,42 +36,42 @@ export function expiryNoticesJob(ports: NoticePorts): Job {
   async function run(): Promise<void> {
     // At the first start, `send` may not have created the queue key yet.
     if (!existsSync(ports.layout.queuePublicKey) || !(await ports.ledger.status()).writable) return;
-    await tellEndings(ports);
-    await tellOwners(ports);
+    await notifyPostmaster(ports);
+    await notifyOwners(ports);
   }
   return { name: 'send expiry notices', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
 const nameOf = ({ id, name }: EndingRow): string => id ?? name;
 
-async function tellEndings(ports: NoticePorts): Promise<void> {
+async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const { settings, ledger } = ports;
   const nowMs = ports.nowMs();
   const to = postmasterOf(ports);
   if (to === null) return;
   const rows = listExpiries(ports, nowMs, nowMs + PARTNER_MS).filter(({ endsAtMs }) => endsAtMs > nowMs);
-  const yours = needingAction(rows, nowMs);
+  const local = needingAction(rows, nowMs);
   const partners = rows.filter(({ what }) => what.startsWith('partner-'));
-  const things = [...yours, ...partners].map((row) => ({ thing: nameOf(row), endsAt: row.endsAtMs }));
-  const command = { type: 'TellEndings' as const, things, at: nowMs };
+  const items = [...local, ...partners].map((row) => ({ thing: nameOf(row), endsAt: row.endsAtMs }));
+  const command = { type: 'TellEndings' as const, things: items, at: nowMs };
   const meta = {
     requestId: `endings|${settings.node}|${nowMs}`,
     actor: `node/${settings.node}`,
     reason: 'it ends soon',
     atMs: nowMs,
   };
-  const done = await execute(ledger, expiryNoticeDecider, EXPIRY_NOTICE_STREAM, command, meta);
-  const told = done.kind === 'done' ? done.events.flatMap((event) => event.things) : [];
-  if (told.length === 0) return;
-  const fresh = new Set(told.map(({ thing }) => thing));
+  const result = await execute(ledger, expiryNoticeDecider, EXPIRY_NOTICE_STREAM, command, meta);
+  const recorded = result.kind === 'done' ? result.events.flatMap((event) => event.things) : [];
+  if (recorded.length === 0) return;
+  const fresh = new Set(recorded.map(({ thing }) => thing));
   const isFresh = (row: EndingRow): boolean => fresh.has(nameOf(row));
-  await send(ports, to, yours.filter(isFresh), partners.filter(isFresh));
+  await send(ports, to, local.filter(isFresh), partners.filter(isFresh));
 }
 
 async function send(
   ports: NoticePorts,
   to: string,
-  yours: readonly EndingRow[],
+  local: readonly EndingRow[],
   partners: readonly EndingRow[],
 ): Promise<void> {
   const t = noticeTexts(ports.models.people.domainOf(to)?.settings.language ?? 'en');
@@ -81,11 +81,11 @@ async function send(
       .map(({ name, endsAtMs }) => `${new Date(endsAtMs).toISOString().slice(0, 10)}  ${name}`);
     return rows.length === 0 ? [] : [title, ...lines, ...(rows.length > SHOWN_MAX ? ['…'] : []), ''];
   };
-  await sendEndingMail(ports, {
+  await sendInternalNotice(ports, {
     to,
-    subject: t('expiryReport.subject', { count: yours.length + partners.length }),
+    subject: t('expiryReport.subject', { count: local.length + partners.length }),
     lines: [
-      ...part(t('expiryReport.own'), yours),
+      ...part(t('expiryReport.own'), local),
       ...part(t('expiryReport.partners'), partners),
       t('expiryReport.action'),
     ],
@@ -112,31 +112,34 @@ interface OwnerPorts extends ExpiryDeps {
  * Tells people by mail that a certificate or key of theirs ends soon which the gateway cannot renew: an imported one, or one
  * whose private key they have on a smart card. Recorded first, so that of several gateways one sends it, once for each stage.
  */
-async function tellOwners(ports: OwnerPorts): Promise<void> {
+async function notifyOwners(ports: OwnerPorts): Promise<void> {
   const { models, settings, ledger } = ports;
   const at = ports.nowMs();
   // Also those that are known without their private key, which is on a smart card.
-  const things = listExpiries(ports, at, at + OWNER_STAGES[0] * DAY_MS)
-    .filter((row) => isOwners(row, models))
-    .flatMap((row) => thingOf(row, at));
-  if (things.length === 0) return;
-  const command = { type: 'TellOwners' as const, things, at };
+  const items = listExpiries(ports, at, at + OWNER_STAGES[0] * DAY_MS)
+    .filter((row) => needsOwnerAction(row, models))
+    .flatMap((row) => expiringItemOf(row, at));
+  if (items.length === 0) return;
+  const command = { type: 'TellOwners' as const, things: items, at };
   const meta = {
     requestId: `owners|${settings.node}|${at}`,
     actor: `node/${settings.node}`,
     reason: 'it ends soon',
     atMs: at,
   };
-  const done = await execute(ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, meta);
-  const news =
-    done.kind === 'done' ? done.events.flatMap((event) => ('things' in event ? event.things : [])) : [];
-  for (const [owner, own = []] of Object.entries(Object.groupBy(news, (one) => one.owner))) {
-    await sendEndingMail(ports, mailTo(owner, own, models));
+  const result = await execute(ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, meta);
+  const recorded =
+    result.kind === 'done' ? result.events.flatMap((event) => ('things' in event ? event.things : [])) : [];
+  for (const [owner, own = []] of Object.entries(Object.groupBy(recorded, (item) => item.owner))) {
+    await sendInternalNotice(ports, mailTo(owner, own, models));
   }
 }
 
 /** Somebody of ours has to get the next one; a partner's is not ours to care for. */
-function isOwners({ what, id, name }: EndingRow, { people, ownKeys, externalIssuing }: ReadModels): boolean {
+function needsOwnerAction(
+  { what, id, name }: EndingRow,
+  { people, ownKeys, externalIssuing }: ReadModels,
+): boolean {
   // Nobody reads mail to the name that the keys of a whole domain have: the postmaster is told of them.
   if (id === null || people.domainOf(name) === null || domainOfKeys(name) !== null) return false;
   switch (what) {
@@ -159,15 +162,15 @@ function isOwners({ what, id, name }: EndingRow, { people, ownKeys, externalIssu
 }
 
 /** In the last stage that has begun; none before the first, or when it is over. */
-function thingOf({ id, name, endsAtMs }: EndingRow, atMs: number): OwnerItem[] {
+function expiringItemOf({ id, name, endsAtMs }: EndingRow, atMs: number): OwnerItem[] {
   const days = OWNER_STAGES.findLast((stage) => endsAtMs < atMs + stage * DAY_MS);
   if (id === null || days === undefined || endsAtMs <= atMs) return [];
   return [{ owner: name, thing: id, endsAt: endsAtMs, days }];
 }
 
-function mailTo(owner: string, things: readonly OwnerItem[], { people }: ReadModels): EndingMail {
+function mailTo(owner: string, items: readonly OwnerItem[], { people }: ReadModels): InternalNotice {
   const t = noticeTexts(people.domainOf(owner)?.settings.language ?? 'en');
-  const lines = things.map(({ thing, endsAt }) => {
+  const lines = items.map(({ thing, endsAt }) => {
     const [kind = '', fingerprint = ''] = thing.split('/');
     const name = kind === 'openpgp' ? t('expiryWarning.key') : t('expiryWarning.certificate');
     return `${new Date(endsAt).toISOString().slice(0, 10)}  ${name}, ${fingerprint.slice(0, 16)}`;

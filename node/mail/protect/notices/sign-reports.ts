@@ -13,14 +13,14 @@ import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.
 import { isReport } from '#node/storage/queue/reports-to-sign.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { withSealedFile } from '../context/context.ts';
-import type { FinishOwnMail } from './system-mail.ts';
+import type { FinishSystemMail } from './system-mail.ts';
 
 const POLL_MS = 1000;
 
 interface Ports {
   readonly layout: Layout;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
-  readonly finish: FinishOwnMail;
+  readonly finish: FinishSystemMail;
   readonly log: Log;
 }
 

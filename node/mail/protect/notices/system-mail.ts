@@ -11,7 +11,7 @@ import { type QueuedKind, type QueueHeader, queueIdOf } from '#node/storage/queu
 import { type QueueCopy, type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export interface OwnMail {
+export interface SystemMail {
   /** The same mail has the same one, also on a second try. */
   readonly id: string;
   readonly spoolId: string;
@@ -26,28 +26,28 @@ export interface OwnMail {
   pieces(messageId: string): Uint8Array[];
 }
 
-export type WriteOwnMail = (mail: OwnMail) => Promise<void>;
+export type WriteSystemMail = (mail: SystemMail) => Promise<void>;
 
 /** The last step before the queue: DKIM. */
-export type FinishOwnMail = (copy: QueueCopy) => Promise<QueueCopy>;
+export type FinishSystemMail = (copy: QueueCopy) => Promise<QueueCopy>;
 
-interface OwnMailPorts {
+interface SystemMailPorts {
   readonly hostname: string;
   readonly nowMs: () => number;
   /** Absent: none, for mails to our own people. */
-  readonly finish?: FinishOwnMail;
+  readonly finish?: FinishSystemMail;
 }
 
-export function ownMails(ports: OwnMailPorts & { readonly layout: Layout }): WriteOwnMail {
+export function systemMailWriter(ports: SystemMailPorts & { readonly layout: Layout }): WriteSystemMail {
   let queue: QueueWriter | null = null; // Made at need: `send` may still be making the queue's key.
   return async (mail) => {
     queue ??= queueWriter(ports.layout);
-    await queue.write([await ownMailCopy(mail, ports)]);
+    await queue.write([await systemMailCopy(mail, ports)]);
   };
 }
 
 /** As it is to be queued. */
-export async function ownMailCopy(mail: OwnMail, ports: OwnMailPorts): Promise<QueueCopy> {
+export async function systemMailCopy(mail: SystemMail, ports: SystemMailPorts): Promise<QueueCopy> {
   const digest = createHash('sha256').update(mail.id).digest('hex').slice(0, 32);
   const pieces = mail.pieces(`<${digest}@${ports.hostname}>`);
   const { spoolId, kind, sender, to, zone } = mail;
@@ -85,7 +85,7 @@ export function mailSigning({ dkim, people }: Pick<ReadModels, 'dkim' | 'people'
 }
 
 /** The last step of mails that the gateway writes by itself. */
-export const finishOwnMail =
+export const systemMailSigner =
   (models: Pick<ReadModels, 'dkim' | 'people'>, ports: SigningPorts) =>
   (copy: QueueCopy): Promise<QueueCopy> =>
     finishCopy({ ...copy, writtenBy: 'gateway' }, mailSigning(models), ports);
@@ -95,23 +95,23 @@ export const noticePieces =
   (
     nowMs: () => number,
     notice: Omit<Parameters<typeof buildNotice>[0], 'nowMs' | 'messageId' | 'kind'>,
-  ): OwnMail['pieces'] =>
+  ): SystemMail['pieces'] =>
   (messageId) =>
     buildNotice({ ...notice, nowMs: nowMs(), messageId, kind: 'auto-generated' });
 
-export interface EndingMail {
+export interface InternalNotice {
   readonly to: string;
   readonly subject: string;
   readonly lines: readonly string[];
 }
 
 /** A mail of the gateway about what ends soon, to somebody inside. */
-export async function sendEndingMail(
+export async function sendInternalNotice(
   { settings, layout, models, nowMs }: ExpiryDeps & { readonly nowMs: () => number },
-  { to, subject, lines }: EndingMail,
+  { to, subject, lines }: InternalNotice,
 ): Promise<void> {
   const atMs = nowMs();
-  await ownMails({ layout, hostname: settings.hostname, nowMs })({
+  await systemMailWriter({ layout, hostname: settings.hostname, nowMs })({
     id: `endings ${settings.node} ${atMs} ${to}`,
     spoolId: `${settings.node}.0.endings`,
     kind: 'notice',

@@ -66,7 +66,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
   const holds = (requestId: string): boolean => waiting.some(({ meta }) => meta.requestId === requestId);
 
   /** One at a time: the file is written anew in between. */
-  function keep(fact: Fact): Promise<'waits' | 'full'> {
+  function enqueue(fact: Fact): Promise<'waits' | 'full'> {
     const added = adding.then(async () => {
       if (holds(fact.meta.requestId)) return 'waits' as const;
       if (waiting.length >= FACTS_MAX) return 'full' as const;
@@ -79,7 +79,7 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
     return added;
   }
 
-  async function empty(): Promise<void> {
+  async function flush(): Promise<void> {
     if (waiting.length === 0 || !(await ledger.status()).writable) return;
     const before = waiting.length;
     let done = 0;
@@ -102,18 +102,18 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
     log.info({ facts: done, of: before }, 'what came about without a majority is recorded');
   }
 
-  const flushing = startJobs(log, [{ name: 'flush outbox', intervalMs: POLL_MS, run: empty }]);
+  const flushing = startJobs(log, [{ name: 'flush outbox', intervalMs: POLL_MS, run: flush }]);
 
   return {
     holds,
     async record(fact) {
-      if (waiting.length > 0) return keep(fact);
+      if (waiting.length > 0) return enqueue(fact);
       try {
         await recordFact(ledger, fact);
         return 'recorded';
       } catch (error) {
         if (!isLogUnavailable(error)) throw error;
-        return keep(fact);
+        return enqueue(fact);
       }
     },
     async stop() {
@@ -124,8 +124,8 @@ export function openOutbox({ layout, ledger, onCount, log }: OutboxPorts): Outbo
   };
 }
 
-type KeptCertificate = Extract<CertificateCommand, { type: 'ImportCertificate' }>;
-type KeptKey = Extract<PartnerKeyCommand, { type: 'ImportPartnerKey' }>;
+type ImportCertificate = Extract<CertificateCommand, { type: 'ImportCertificate' }>;
+type ImportPartnerKey = Extract<PartnerKeyCommand, { type: 'ImportPartnerKey' }>;
 type HandOver = Extract<PdfPairCommand, { type: 'RecordPdfHandOver' }>;
 type WebmailHandOver = Extract<WebmailAccountCommand, { type: 'RecordWebmailHandOver' }>;
 
@@ -150,8 +150,8 @@ const factSchema = z.discriminatedUnion('of', [
     ),
     meta,
   }),
-  z.object({ of: z.literal('certificate'), command: typed<KeptCertificate>('ImportCertificate'), meta }),
-  z.object({ of: z.literal('partner-key'), command: typed<KeptKey>('ImportPartnerKey'), meta }),
+  z.object({ of: z.literal('certificate'), command: typed<ImportCertificate>('ImportCertificate'), meta }),
+  z.object({ of: z.literal('partner-key'), command: typed<ImportPartnerKey>('ImportPartnerKey'), meta }),
   z.object({ of: z.literal('pdf-reply'), pair, command: typed<PdfReplyCommand>('RecordPdfReply'), meta }),
   z.object({ of: z.literal('pdf-pair'), pair, command: typed<HandOver>('RecordPdfHandOver'), meta }),
   z.object({ of: z.literal('pdf-session'), pair, command: typed<EndPdfSession>('EndPdfSession'), meta }),

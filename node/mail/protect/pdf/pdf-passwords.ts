@@ -13,7 +13,14 @@ import {
   pdfInvitationDecider,
   pdfInvitationStream,
 } from '#domain/partners/pdf/pdf-invitation.ts';
+import {
+  currentPassword,
+  type PdfPassword,
+  pdfPairDecider,
+  pdfPairStream,
+} from '#domain/partners/pdf/pdf-pair.ts';
 import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
+import { registrationUrl, replyUrl, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { handOver } from '#node/partners/pdf-passwords/messenger.ts';
 import { ensurePassword, type PairName, setPassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -24,17 +31,10 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import type { PdfOnline, PdfPasswordAnswer, PdfPasswordQuestion } from '../pipeline/contracts/requests.ts';
-import {
-  currentPassword,
-  type PdfPassword,
-  pdfPairDecider,
-  pdfPairStream,
-} from '#domain/partners/pdf/pdf-pair.ts';
-import { registrationUrl, replyUrl, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
+import type { PdfOnline, PdfPasswordRequest, PdfPasswordResponse } from '../pipeline/contracts/requests.ts';
 
 /** Finds or makes the password of a PDF. */
-export type AnswerPdfPassword = (question: PdfPasswordQuestion) => Promise<PdfPasswordAnswer>;
+export type PdfPasswordHandler = (request: PdfPasswordRequest) => Promise<PdfPasswordResponse>;
 
 export interface PdfPasswordPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
@@ -44,22 +44,22 @@ export interface PdfPasswordPorts extends Pick<ProtectContext, 'node' | 'models'
   readonly outbox: Pick<Outbox, 'record' | 'holds'>;
 }
 
-export function pdfPasswords(ports: PdfPasswordPorts): AnswerPdfPassword {
-  return async (question) => {
-    const pair = pairOf(ports, question);
-    const languages = languagesOf(ports.models, question.sender, pair);
+export function pdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHandler {
+  return async (request) => {
+    const pair = pairOf(ports, request);
+    const languages = languagesOf(ports.models, request.sender, pair);
     try {
-      const stated = await obey(ports, pair, question);
-      const found = await findPassword(ports, pair, question);
+      const stated = await applyCommands(ports, pair, request);
+      const found = await findPassword(ports, pair, request);
       if ('waits' in found) return { ...languages, stated, ...found.waits };
       const { models, keys } = ports;
       const { policy } = models.pdf;
-      const domain = question.sender.slice(question.sender.lastIndexOf('@') + 1).toLowerCase();
+      const domain = request.sender.slice(request.sender.lastIndexOf('@') + 1).toLowerCase();
       const template = models.pdf.templateOf(domain, models.people.organisationOf(`@${domain}`));
-      const reply = policy.portalUrl === null ? null : await replyTo(keys, policy, pair, question);
+      const reply = policy.portalUrl === null ? null : await replyTo(keys, policy, pair, request);
       const { version, origin, spoolId } = found.password;
       const stream = pdfPairStream(pair.sender, pair.recipient);
-      const isNew = spoolId === question.spoolId;
+      const isNew = spoolId === request.spoolId;
       const { delivery } = policy;
       return {
         kind: 'ready',
@@ -72,7 +72,7 @@ export function pdfPasswords(ports: PdfPasswordPorts): AnswerPdfPassword {
         delivery,
         template,
         reply,
-        online: onlineFor(models, question, reply?.untilMs ?? null),
+        online: onlineFor(models, request, reply?.untilMs ?? null),
       };
     } catch (error) {
       if (!isLogReadOnly(error)) throw error;
@@ -81,11 +81,11 @@ export function pdfPasswords(ports: PdfPasswordPorts): AnswerPdfPassword {
   };
 }
 
-const pairOf = ({ models }: PdfPasswordPorts, question: PdfPasswordQuestion): PairName => ({
+const pairOf = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest): PairName => ({
   sender:
-    question.pairSender ??
-    models.pdf.senderOfPair(question.sender, models.people.organisationOf(question.sender)),
-  recipient: question.recipient,
+    request.pairSender ??
+    models.pdf.senderOfPair(request.sender, models.people.organisationOf(request.sender)),
+  recipient: request.recipient,
 });
 
 /** The sender's own, and the partner's choice; that of the sender's domain where there is none. */
@@ -111,10 +111,10 @@ function metaOf(ports: PdfPasswordPorts, what: string, pair: PairName, spoolId: 
 }
 
 /** What the sender ordered in the subject; gives what was wrong with a stated password. */
-async function obey(
+async function applyCommands(
   ports: PdfPasswordPorts,
   pair: PairName,
-  { commands, spoolId }: PdfPasswordQuestion,
+  { commands, spoolId }: PdfPasswordRequest,
 ): Promise<PasswordProblem | null> {
   const { policy } = ports.models.pdf;
   if (commands.reset && ports.models.pdf.pair(pair.sender, pair.recipient).version > 0) {
@@ -157,16 +157,16 @@ type Found =
 async function findPassword(
   ports: PdfPasswordPorts,
   pair: PairName,
-  question: PdfPasswordQuestion,
+  request: PdfPasswordRequest,
 ): Promise<Found> {
   const { models } = ports;
   const known = currentPassword(models.pdf.pair(pair.sender, pair.recipient), ports.nowMs());
-  if (!known && registersForPdf(models.pdf.policy)) return invite(ports, pair, question);
-  const password = known ?? (await makePassword(ports, pair, question));
+  if (!known && registersForPdf(models.pdf.policy)) return invite(ports, pair, request);
+  const password = known ?? (await makePassword(ports, pair, request));
   if (models.pdf.policy.delivery !== 'messenger' || password.origin !== 'made' || password.handedOver) {
     return { password };
   }
-  const done = await orderMessenger(ports, pair, password, question.sender);
+  const done = await orderMessenger(ports, pair, password, request.sender);
   if (done) return { password };
   return { waits: { kind: 'waits', why: 'messenger', untilMs: 0, invitationLink: null } };
 }
@@ -174,13 +174,13 @@ async function findPassword(
 async function makePassword(
   ports: PdfPasswordPorts,
   pair: PairName,
-  { spoolId }: PdfPasswordQuestion,
+  { spoolId }: PdfPasswordRequest,
 ): Promise<PdfPassword> {
   const meta = metaOf(ports, 'first PDF', pair, spoolId);
-  const made = await ensurePassword(ports, ports.models.pdf.policy, pair, spoolId, meta);
-  if (made.kind === 'refused') throw new Error(`no password was made: ${made.refusal}`);
+  const result = await ensurePassword(ports, ports.models.pdf.policy, pair, spoolId, meta);
+  if (result.kind === 'refused') throw new Error(`no password was made: ${result.refusal}`);
   await catchUp(ports);
-  return made.password;
+  return result.password;
 }
 
 /** True when the messenger has it; recorded, at once or when the log is back, so that no gateway orders again. */
@@ -204,22 +204,27 @@ export async function orderMessenger(
     password: text,
     language: languagesOf(ports.models, sender, pair).partnerLanguage,
   };
-  const done = await handOver(ports, messengerUrl, order, ports.nowMs());
-  if (done.kind === 'failed') {
-    ports.log.warn({ detail: done.detail }, 'the messenger did not take a password');
+  const result = await handOver(ports, messengerUrl, order, ports.nowMs());
+  if (result.kind === 'failed') {
+    ports.log.warn({ detail: result.detail }, 'the messenger did not take a password');
     return false;
   }
   const command = { type: 'RecordPdfHandOver', password: version, at: meta.atMs } as const;
   const { sender: from, recipient } = pair;
-  const end = await ports.outbox.record({ of: 'pdf-pair', pair: { sender: from, recipient }, command, meta });
-  if (end === 'recorded') await catchUp(ports);
+  const outcome = await ports.outbox.record({
+    of: 'pdf-pair',
+    pair: { sender: from, recipient },
+    command,
+    meta,
+  });
+  if (outcome === 'recorded') await catchUp(ports);
   return true;
 }
 
 async function invite(
   ports: PdfPasswordPorts,
   pair: PairName,
-  { spoolId, sender, messageId }: PdfPasswordQuestion,
+  { spoolId, sender, messageId }: PdfPasswordRequest,
 ): Promise<Found> {
   const { policy } = ports.models.pdf;
   const atMs = ports.nowMs();
@@ -234,9 +239,9 @@ async function invite(
     expiresAt,
     at: atMs,
   } as const;
-  const done = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
+  const result = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
   await catchUp(ports);
-  const invitation = done.kind === 'done' ? done.state : null;
+  const invitation = result.kind === 'done' ? result.state : null;
   if (invitation?.status !== 'open') throw new Error('an invitation that is not open');
   const link = invitation.spoolId === spoolId ? await invitationAddress(ports, invitation) : null;
   const { expiresAt: untilMs } = invitation;
@@ -266,7 +271,7 @@ export async function invitationAddress(
 /** A copy of what the partner has written is not kept there. */
 function onlineFor(
   { pdf, webmail }: ReadModels,
-  { pairSender, receivedAtMs }: PdfPasswordQuestion,
+  { pairSender, receivedAtMs }: PdfPasswordRequest,
   replyUntilMs: number | null,
 ): PdfOnline | null {
   const { url, keepDays } = webmail.policy;
@@ -279,7 +284,7 @@ async function replyTo(
   keys: PdfPasswordPorts['keys'],
   policy: ReadModels['pdf']['policy'],
   pair: PairName,
-  { sender, messageId, subject, spoolId, receivedAtMs }: PdfPasswordQuestion,
+  { sender, messageId, subject, spoolId, receivedAtMs }: PdfPasswordRequest,
 ): Promise<{ address: string; untilMs: number }> {
   const expiresAtMs = receivedAtMs + policy.replyExpiresAfterDays * DAY_MS;
   const token = await sealLink(keys, 'pdf-reply', {

@@ -20,7 +20,12 @@ import { runAll } from '#node/platform/runtime/run-all.ts';
 import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import type { OpenInvitation } from '#projections/pdf.ts';
 import { catchUp } from '../context/context.ts';
-import { type FinishOwnMail, noticePieces, ownMails, type WriteOwnMail } from '../notices/system-mail.ts';
+import {
+  type FinishSystemMail,
+  noticePieces,
+  systemMailWriter,
+  type WriteSystemMail,
+} from '../notices/system-mail.ts';
 import { invitationAddress, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
 
 export interface PdfMailings {
@@ -31,11 +36,11 @@ export interface PdfMailings {
 interface MailingPorts extends PdfPasswordPorts {
   readonly layout: Layout;
   readonly hostname: string;
-  readonly finish: FinishOwnMail;
+  readonly finish: FinishSystemMail;
 }
 
 export function pdfMailings(ports: MailingPorts): PdfMailings {
-  const write = ownMails(ports);
+  const write = systemMailWriter(ports);
   return {
     async send() {
       const nowMs = ports.nowMs();
@@ -44,8 +49,8 @@ export function pdfMailings(ports: MailingPorts): PdfMailings {
         (invitation) => () =>
           nowMs >= invitation.expiresAt ? expire(ports, invitation) : remind(ports, invitation, write),
       );
-      const asked = [...pdf.pairs()].filter(({ noticeAsked }) => noticeAsked !== null);
-      const notices = asked.map((pair) => () => tellAgain(ports, pair, write));
+      const requested = [...pdf.pairs()].filter(({ noticeAsked }) => noticeAsked !== null);
+      const notices = requested.map((pair) => () => resendPassword(ports, pair, write));
       await runAll([...invitations, ...notices], isLogReadOnly);
     },
   };
@@ -67,7 +72,11 @@ async function expire(ports: MailingPorts, { sender, recipient, since }: OpenInv
   await catchUp(ports);
 }
 
-async function remind(ports: MailingPorts, invitation: OpenInvitation, write: WriteOwnMail): Promise<void> {
+async function remind(
+  ports: MailingPorts,
+  invitation: OpenInvitation,
+  write: WriteSystemMail,
+): Promise<void> {
   const { sender, recipient, since, reminders, expiresAt, invitedBy, spoolId } = invitation;
   const afterDays = [...ports.models.pdf.policy.registration.remindAfterDays].sort((a, b) => a - b)[
     reminders
@@ -79,9 +88,9 @@ async function remind(ports: MailingPorts, invitation: OpenInvitation, write: Wr
   const stream = pdfInvitationStream(sender, recipient);
   const meta = metaOf(ports, 'reminder', stream, since + number);
   const command = { type: 'RemindPdfPartner', number, at: meta.atMs } as const;
-  const done = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
+  const result = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
   await catchUp(ports);
-  if (done.kind === 'refused' || done.events.length === 0) return;
+  if (result.kind === 'refused' || result.events.length === 0) return;
   const { partnerLanguage: language } = languagesOf(ports.models, invitedBy, { sender, recipient });
   await write({
     id: `reminder ${number} ${since} ${recipient}`,
@@ -105,19 +114,19 @@ async function remind(ports: MailingPorts, invitation: OpenInvitation, write: Wr
 }
 
 /** To the sender of the pair, who is inside; never for a password of all senders (the decider refuses to ask). */
-async function tellAgain(ports: MailingPorts, pair: PdfPair, write: WriteOwnMail): Promise<void> {
-  const asked = pair.noticeAsked;
+async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSystemMail): Promise<void> {
+  const requested = pair.noticeAsked;
   const current = currentPassword(pair, ports.nowMs());
-  if (asked === null || !current) return;
+  if (requested === null || !current) return;
   const { sender, recipient } = pair;
   if (ports.models.people.domainOf(sender) === null) return;
   const stream = pdfPairStream(sender, recipient);
   const password = await ports.pdfKeys.pdfPassword({ stream, version: current.version });
-  const meta = metaOf(ports, 'told again', stream, asked);
-  const command = { type: 'RecordPdfNotice', asked, at: meta.atMs } as const;
-  const done = await execute(ports.ledger, pdfPairDecider, stream, command, meta);
+  const meta = metaOf(ports, 'told again', stream, requested);
+  const command = { type: 'RecordPdfNotice', asked: requested, at: meta.atMs } as const;
+  const result = await execute(ports.ledger, pdfPairDecider, stream, command, meta);
   await catchUp(ports);
-  if (done.kind === 'refused' || done.events.length === 0) return;
+  if (result.kind === 'refused' || result.events.length === 0) return;
   const language = languagesOf(ports.models, sender, pair).senderLanguage;
   const { fromName, subject, text } = senderNotice({
     language,
@@ -132,7 +141,7 @@ async function tellAgain(ports: MailingPorts, pair: PdfPair, write: WriteOwnMail
     stated: null,
   });
   await write({
-    id: `notice ${asked} ${recipient}`,
+    id: `notice ${requested} ${recipient}`,
     spoolId: current.spoolId === '' ? `${ports.node}.0.pdf-notice` : current.spoolId,
     kind: 'notice',
     sender: null,

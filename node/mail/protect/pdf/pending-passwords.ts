@@ -17,7 +17,7 @@ import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type HeldMail, releaseHeld, sealedOf } from '#node/storage/spool/hold-folder.ts';
-import type { FinishOwnMail } from '../notices/system-mail.ts';
+import type { FinishSystemMail } from '../notices/system-mail.ts';
 import { orderMessenger, type PdfPasswordPorts } from './pdf-passwords.ts';
 import { type PdfMailings, pdfMailings } from './pdf-reminders.ts';
 
@@ -30,48 +30,48 @@ export interface PdfWaitPorts extends PdfPasswordPorts {
   readonly handMailboxOver: (account: WebmailAccount, sender: string) => Promise<boolean>;
   readonly layout: Layout;
   readonly hostname: string;
-  readonly finish: FinishOwnMail;
+  readonly finish: FinishSystemMail;
   readonly ledger: PdfPasswordPorts['ledger'] & Pick<LedgerPort, 'status'>;
 }
 
 export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
   const mailings = pdfMailings(ports);
-  const holds = heldWaits(ports.layout);
-  const messengerTurns = backOff(ports.nowMs);
-  const run = (): Promise<void> => lookOnce(ports, mailings, holds, messengerTurns);
+  const holds = waitingMessages(ports.layout);
+  const messengerBackOff = backOff(ports.nowMs);
+  const run = (): Promise<void> => runOnce(ports, mailings, holds, messengerBackOff);
   return { name: 'release messages that wait for a password', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
-async function lookOnce(
+async function runOnce(
   ports: PdfWaitPorts,
   mailings: PdfMailings,
-  holds: HeldWaits,
-  messengerTurns: BackOff,
+  holds: WaitingMessages,
+  messengerBackOff: BackOff,
 ): Promise<void> {
   let writable: Promise<boolean> | null = null;
-  const logIsBack = (): Promise<boolean> => {
+  const isLogWritable = (): Promise<boolean> => {
     writable ??= ports.ledger.status().then((status) => status.writable);
     return writable;
   };
-  const look = async ({ holdId, pdfWait }: WaitingHeld): Promise<void> => {
-    if (!(await mayGo(ports, pdfWait, logIsBack, messengerTurns))) return;
+  const releaseIfReady = async ({ holdId, pdfWait }: WaitingMessage): Promise<void> => {
+    if (!(await isReady(ports, pdfWait, isLogWritable, messengerBackOff))) return;
     // Where another part of the mail is on its way, the next look tries again.
-    const end = releaseHeld(ports.layout, holdId);
-    if (end === 'released') ports.log.info({ holdId }, 'a waiting PDF goes on');
+    const result = releaseHeld(ports.layout, holdId);
+    if (result === 'released') ports.log.info({ holdId }, 'a waiting PDF goes on');
   };
   await runAll([
-    ...(await holds.list()).map((held) => () => look(held)),
-    async () => (await logIsBack()) && mailings.send(), // Each of them is recorded first.
+    ...(await holds.list()).map((held) => () => releaseIfReady(held)),
+    async () => (await isLogWritable()) && mailings.send(), // Each of them is recorded first.
   ]);
 }
 
-async function mayGo(
+async function isReady(
   ports: PdfWaitPorts,
   wait: PdfWait,
-  logIsBack: () => Promise<boolean>,
-  messengerTurns: BackOff,
+  isLogWritable: () => Promise<boolean>,
+  messengerBackOff: BackOff,
 ): Promise<boolean> {
-  if (wait.isMailbox) return mailboxMayGo(ports, wait, logIsBack, messengerTurns);
+  if (wait.isMailbox) return isMailboxReady(ports, wait, isLogWritable, messengerBackOff);
   const { pdf, people } = ports.models;
   const pair = {
     sender: pdf.senderOfPair(wait.sender, people.organisationOf(wait.sender)),
@@ -86,22 +86,22 @@ async function mayGo(
         pdf.invitation(pair.sender, pair.recipient).status !== 'open'
       );
     case 'quorum':
-      return password !== null || (await logIsBack());
+      return password !== null || (await isLogWritable());
     case 'messenger': {
       if (!password || password.handedOver || pdf.policy.delivery !== 'messenger') return true;
       const key = `${pair.sender}/${pair.recipient}`;
-      if (!messengerTurns.isDue(key)) return false;
+      if (!messengerBackOff.isDue(key)) return false;
       return orderMessenger(ports, pair, password, wait.sender);
     }
   }
 }
 
 /** A mail for a mailbox of the webmail. */
-async function mailboxMayGo(
+async function isMailboxReady(
   ports: PdfWaitPorts,
   { why, sender, recipient }: PdfWait,
-  logIsBack: () => Promise<boolean>,
-  messengerTurns: BackOff,
+  isLogWritable: () => Promise<boolean>,
+  messengerBackOff: BackOff,
 ): Promise<boolean> {
   const { webmail, pdf } = ports.models;
   const account = webmail.account(recipient);
@@ -109,22 +109,22 @@ async function mailboxMayGo(
     case 'registration':
       return account.invitedUntil === null || !pdf.policy.selfRegistration;
     case 'quorum':
-      return logIsBack();
+      return isLogWritable();
     case 'messenger': {
       if (account.status !== 'open' || account.handedOver || pdf.policy.delivery !== 'messenger') return true;
-      return messengerTurns.isDue(`mailbox ${recipient}`) && ports.handMailboxOver(account, sender);
+      return messengerBackOff.isDue(`mailbox ${recipient}`) && ports.handMailboxOver(account, sender);
     }
   }
 }
 
-type WaitingHeld = HeldMail & { readonly pdfWait: PdfWait };
+type WaitingMessage = HeldMail & { readonly pdfWait: PdfWait };
 
-interface HeldWaits {
-  list(): Promise<WaitingHeld[]>;
+interface WaitingMessages {
+  list(): Promise<WaitingMessage[]>;
 }
 
 /** The sidecars of held mails that wait for a PDF password; each is read once. */
-function heldWaits(layout: Layout): HeldWaits {
+function waitingMessages(layout: Layout): WaitingMessages {
   const known = new Map<string, HeldMail | null>();
   return {
     async list() {
@@ -132,7 +132,7 @@ function heldWaits(layout: Layout): HeldWaits {
       const names = (await readdir(layout.spoolHold)).filter((name) => name.endsWith('.json'));
       const present = new Set(names);
       for (const name of known.keys()) if (!present.has(name)) known.delete(name);
-      const waits: WaitingHeld[] = [];
+      const waits: WaitingMessage[] = [];
       for (const name of names.sort()) {
         const held = known.get(name) ?? (await readSidecar(join(layout.spoolHold, name)));
         if (held === undefined) continue;
@@ -161,14 +161,14 @@ interface BackOff {
 
 /** Each try of one key comes twice as long after the one before. */
 function backOff(nowMs: () => number): BackOff {
-  const turns = new Map<string, { atMs: number; waitMs: number }>();
+  const attempts = new Map<string, { atMs: number; waitMs: number }>();
   return {
     isDue(key) {
-      const turn = turns.get(key);
+      const last = attempts.get(key);
       const now = nowMs();
-      if (turn && now < turn.atMs) return false;
-      const waitMs = turn ? Math.min(turn.waitMs * 2, MESSENGER_MAX_MS) : MESSENGER_MIN_MS;
-      turns.set(key, { atMs: now + waitMs, waitMs });
+      if (last && now < last.atMs) return false;
+      const waitMs = last ? Math.min(last.waitMs * 2, MESSENGER_MAX_MS) : MESSENGER_MIN_MS;
+      attempts.set(key, { atMs: now + waitMs, waitMs });
       return true;
     },
   };

@@ -14,29 +14,35 @@ import type { OpenedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import { readDone } from '#node/cluster/shadow/done-recipients.ts';
 import {
-  finishing,
-  knownSigning,
+  cachedSigning,
   type MailAuthentication,
   mailAuthentication,
+  signingQueue,
 } from '#node/mail/dkim/mail-authentication.ts';
 import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import { knownRuleBooks } from './classify/rule-set-cache.ts';
+import { ruleSetCache } from './classify/rule-set-cache.ts';
 import { classifyWithKeys, withAuthentication } from './classify/stage.ts';
-import type { LeavingQueue, LinePorts, LineSettings, MakePdf, SpooledJob } from './contracts/ports.ts';
+import type {
+  MakePdf,
+  OutgoingQueue,
+  PipelinePorts,
+  PipelineSettings,
+  SpooledJob,
+} from './contracts/ports.ts';
 import { type MailReport, quarantineReport } from './contracts/report.ts';
 import {
   type Ask,
   type AskFacts,
-  type Known,
+  type PolicyContext,
   type PolicySnapshot,
   ruleBookOf,
 } from './contracts/requests.ts';
 import { decryptMail } from './decrypt/decrypt.ts';
-import { type Relayed, relayMail } from './enqueue/enqueue.ts';
-import { sendBackMail } from './enqueue/manual-bounce.ts';
+import { type Enqueued, enqueueMail } from './enqueue/enqueue.ts';
+import { bounceMail } from './enqueue/manual-bounce.ts';
 import { passUnchanged } from './enqueue/pass-through.ts';
 import { holdMail } from './enqueue/quarantine.ts';
 import { parseMail } from './parse/parse.ts';
@@ -44,41 +50,49 @@ import { openRecipients } from './plan/adopted-message.ts';
 import { planDelivery } from './plan/plan.ts';
 import { protectMail } from './protect/protect.ts';
 import { rewriteMail, subjectCommands } from './rewrite/rewrite.ts';
-import { spoolBoxes } from './spool-key-cache.ts';
+import { spoolKeyCache } from './spool-key-cache.ts';
 
 const NOTHING: ReadonlySet<string> = new Set();
 
 /** How the line is through with a mail. */
-export interface LineEnd {
+export interface PipelineResult {
   readonly report: MailReport;
   /** What the decision saw (node/mail/protect/pipeline/plan/decide.ts); null: it is not recorded. */
   readonly record: string | null;
 }
 
-export interface Line {
-  run(job: SpooledJob): Promise<LineEnd>;
+export interface Pipeline {
+  run(job: SpooledJob): Promise<PipelineResult>;
 }
 
-export function openLine(settings: LineSettings, ask: Ask, makePdf: MakePdf): Line {
+export function createPipeline(settings: PipelineSettings, ask: Ask, makePdf: MakePdf): Pipeline {
   const keys = keysClient(settings.layout);
-  const openBox = spoolBoxes(keys);
+  const openBox = spoolKeyCache(keys);
   const pdfKeys = pdfKeysClient(settings.layout);
   const authentication = mailAuthentication({
-    signing: knownSigning((version) => ask('mailSigning', { version })),
+    signing: cachedSigning((version) => ask('mailSigning', { version })),
     keys,
     fetch: fetchClient(settings.layout),
     hostname: settings.hostname,
     scratch: settings.layout.scratch,
     hidesInternalHosts: settings.hidesInternalHosts,
   });
-  let queue: LeavingQueue | null = null; // Made at the first mail: `send` may still be making the queue's key.
-  const askFacts = knownRuleBooks(ask);
+  let queue: OutgoingQueue | null = null; // Made at the first mail: `send` may still be making the queue's key.
+  const askFacts = ruleSetCache(ask);
 
   return {
     async run(job) {
-      queue ??= finishing(queueWriter(settings.layout), authentication);
+      queue ??= signingQueue(queueWriter(settings.layout), authentication);
       const done = readDone(settings.layout, job.spoolId);
-      const ports: LinePorts = { settings, ask, keys, pdfKeys, makePdf, queue, left: done?.left ?? NOTHING };
+      const ports: PipelinePorts = {
+        settings,
+        ask,
+        keys,
+        pdfKeys,
+        makePdf,
+        queue,
+        left: done?.left ?? NOTHING,
+      };
       const file = await openSealedFile<SpoolHeader>(job.path, openBox);
       try {
         const { octets } = file;
@@ -86,14 +100,14 @@ export function openLine(settings: LineSettings, ask: Ask, makePdf: MakePdf): Li
           ? openRecipients(file.header, done)
           : { open: file.header, bounced: null };
         const { zone } = header.session;
-        const back = bounced && (await sendBackMail({ header: bounced, octets }, { text: '' }, ports));
-        if (back && header.envelope.recipients.length === 0)
-          return { report: { ...back, zone }, record: null };
+        const bounce = bounced && (await bounceMail({ header: bounced, octets }, { text: '' }, ports));
+        if (bounce && header.envelope.recipients.length === 0)
+          return { report: { ...bounce, zone }, record: null };
         const mail = { header, octets };
         const { report, record } = header.sendBack
-          ? { report: await sendBackMail(mail, header.sendBack, ports), record: null }
+          ? { report: await bounceMail(mail, header.sendBack, ports), record: null }
           : await runStages(mail, job.again ?? false, ports, { askFacts, check: authentication.check });
-        return { report: { ...withBounced(report, back), zone }, record };
+        return { report: { ...withBounced(report, bounce), zone }, record };
       } finally {
         file.close();
       }
@@ -101,23 +115,23 @@ export function openLine(settings: LineSettings, ask: Ask, makePdf: MakePdf): Li
   };
 }
 
-function withBounced(report: MailReport, back: MailReport | null): MailReport {
-  if (back === null || back.recipients.length === 0) return report;
-  const reports = [...(report.reports ?? []), ...(back.reports ?? [])];
-  return { ...report, recipients: [...report.recipients, ...back.recipients], reports };
+function withBounced(report: MailReport, bounce: MailReport | null): MailReport {
+  if (bounce === null || bounce.recipients.length === 0) return report;
+  const reports = [...(report.reports ?? []), ...(bounce.reports ?? [])];
+  return { ...report, recipients: [...report.recipients, ...bounce.recipients], reports };
 }
 
-interface Asking extends Pick<MailAuthentication, 'check'> {
+interface Lookups extends Pick<MailAuthentication, 'check'> {
   readonly askFacts: AskFacts<PolicySnapshot>;
 }
 
 async function runStages(
   received: ReceivedMail,
   isRetry: boolean,
-  ports: LinePorts,
-  { askFacts, check }: Asking,
-): Promise<LineEnd> {
-  const timer = stopwatch();
+  ports: PipelinePorts,
+  { askFacts, check }: Lookups,
+): Promise<PipelineResult> {
+  const timer = stageTimer();
 
   const parsed = parseMail(received);
   timer.mark('parse');
@@ -143,7 +157,11 @@ async function runStages(
   const outgoing = await protectMail(rewritten, facts, subjectCommands(policy, facts), ports);
   timer.mark('protect');
 
-  const queued = await relayMail({ ...outgoing, notices: [...outgoing.notices, ...notices] }, isRetry, ports);
+  const queued = await enqueueMail(
+    { ...outgoing, notices: [...outgoing.notices, ...notices] },
+    isRetry,
+    ports,
+  );
   timer.mark('relay');
 
   return { report: buildReport(decrypted, known, queued, timer), record };
@@ -151,9 +169,9 @@ async function runStages(
 
 function buildReport(
   mail: OpenedMail,
-  { facts, policy }: Known<PolicySnapshot>,
-  queued: Relayed,
-  { stages }: Stopwatch,
+  { facts, policy }: PolicyContext<PolicySnapshot>,
+  queued: Enqueued,
+  { stages }: StageTimer,
 ): MailReport {
   return {
     spoolId: mail.header.spoolId,
@@ -174,9 +192,9 @@ function buildReport(
 async function quarantineUnparsed(
   { header, octets }: ReceivedMail,
   reason: string,
-  ports: LinePorts,
-  timer: Stopwatch,
-): Promise<LineEnd> {
+  ports: PipelinePorts,
+  timer: StageTimer,
+): Promise<PipelineResult> {
   await holdMail(ports.settings.layout, header, octets, header.envelope.recipients, { reason, waitsFor: [] });
   timer.mark('relay');
   const report = quarantineReport(header.spoolId, header.envelope, octets.sizeBytes, reason);
@@ -191,12 +209,12 @@ function worstVerdict(mail: OpenedMail): Verdict {
   return verdicts.reduce((worst, v) => (rank(v) > rank(worst) ? v : worst), verdicts[0] ?? NO_PROTECTION);
 }
 
-interface Stopwatch {
+interface StageTimer {
   readonly stages: { stage: string; us: number }[];
   mark(stage: string): void;
 }
 
-function stopwatch(): Stopwatch {
+function stageTimer(): StageTimer {
   const stages: { stage: string; us: number }[] = [];
   let last = performance.now();
   return {

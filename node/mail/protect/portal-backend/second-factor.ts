@@ -12,7 +12,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
-import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
+import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
 import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -35,7 +35,7 @@ const pendingSchema = z.strictObject({
 export interface SecondFactorDeps {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: Pick<KeysPort, 'sealToken' | 'openToken'>;
-  readonly write: WriteOwnMail;
+  readonly write: WriteSystemMail;
   readonly node: string;
   readonly nowMs: () => number;
 }

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
-import { type FinishOwnMail, ownMails } from '#node/mail/protect/notices/system-mail.ts';
+import { type FinishSystemMail, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -65,7 +65,7 @@ export interface BackendServices {
   readonly keys: KeysPort;
   readonly outbox: Outbox;
   readonly nowMs: () => number;
-  readonly finish: FinishOwnMail;
+  readonly finish: FinishSystemMail;
 }
 
 export async function startPortalBackend(
@@ -84,7 +84,7 @@ export async function startPortalBackend(
     ...{ ledger, keys, outbox, spool, folder, hostname, nowMs },
     secondCopy: copies,
   });
-  const write = ownMails({ layout, hostname, nowMs, finish });
+  const write = systemMailWriter({ layout, hostname, nowMs, finish });
   const backend = portalBackend({ models, ledger, keys, outbox, submit, write, node, nowMs });
   const server = await serveBackend(layout.portalSocket, backend, log);
   return {

@@ -4,16 +4,16 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
-import type { LookCalls } from './quarantine-server.ts';
+import type { QuarantineCalls } from './quarantine-server.ts';
 
-export interface HeldLooks extends SpoolCalls {
+export interface QuarantineClient extends SpoolCalls {
   outline(holdId: string): Promise<MailOutline>;
 }
 
-export function heldLooksClient(layout: Layout): HeldLooks & { close(): void } {
+export function quarantineClient(layout: Layout): QuarantineClient & { close(): void } {
   const ipc = ipcClient(layout.heldSocket, tokenFileOf(layout.heldSocket));
   return {
-    outline: (holdId) => ipc.call('outline', { holdId } satisfies LookCalls['outline']),
+    outline: (holdId) => ipc.call('outline', { holdId } satisfies QuarantineCalls['outline']),
     waits: () => ipc.call('waits', {}),
     envelopes: (request) => ipc.call('envelopes', request),
     retry: (request) => ipc.call('retry', request),

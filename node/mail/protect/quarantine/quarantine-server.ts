@@ -12,21 +12,21 @@ import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { isHoldId, sealedOf } from '#node/storage/spool/hold-folder.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
-import type { JobEnd } from '../workers/worker-pool.ts';
+import type { JobResult } from '../workers/worker-pool.ts';
 
 /** For a worker. */
-export interface LookJob {
+export interface OutlineJob {
   /** The sealed file. */
   readonly lookAt: string;
 }
 
-export interface LookCalls {
+export interface QuarantineCalls {
   readonly outline: { readonly holdId: string };
 }
 
-export function serveLooks(
+export function serveQuarantine(
   layout: Layout,
-  look: (job: LookJob) => Promise<JobEnd<unknown>>,
+  readOutline: (job: OutlineJob) => Promise<JobResult<unknown>>,
   spool: SpoolCalls,
   log: Log,
 ): Promise<IpcServer> {
@@ -34,15 +34,15 @@ export function serveLooks(
   return ipcServer(layout.heldSocket, {
     calls: {
       ...spool,
-      async outline({ holdId }: LookCalls['outline']): Promise<MailOutline> {
+      async outline({ holdId }: QuarantineCalls['outline']): Promise<MailOutline> {
         const path = isHoldId(holdId) ? sealedOf(layout, holdId) : '';
         if (!existsSync(path)) throw Object.assign(new Error('not held'), { code: 'unknown' });
-        const turn = last.then(() => look({ lookAt: path }));
-        last = turn.catch(() => {});
-        const end = await turn;
-        if (end.kind === 'done') return end.report as MailOutline;
-        throw Object.assign(new Error(end.reason), {
-          code: end.kind === 'later' && !end.doubtful ? 'unavailable' : 'unreadable',
+        const next = last.then(() => readOutline({ lookAt: path }));
+        last = next.catch(() => {});
+        const result = await next;
+        if (result.kind === 'done') return result.report as MailOutline;
+        throw Object.assign(new Error(result.reason), {
+          code: result.kind === 'later' && !result.doubtful ? 'unavailable' : 'unreadable',
         });
       },
     },

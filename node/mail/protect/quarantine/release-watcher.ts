@@ -30,13 +30,13 @@ import {
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
-import type { FactsAnswer, FactsQuestion } from '../pipeline/contracts/requests.ts';
+import type { FactsRequest, FactsResponse } from '../pipeline/contracts/requests.ts';
 import { type HoldReason, holdMail } from '../pipeline/enqueue/quarantine.ts';
 
 const POLL_MS = 500; // An operator who asks for a mail sees it move.
 const RECHECK_MS = 5 * 60_000;
 
-export interface HeldWatchPorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 'log'> {
+export interface ReleasePorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 'log'> {
   /** Grows with the log, and when recipients are split off to wait for a lookup. */
   readonly position: () => bigint;
   /** By which methods this recipient of it can be written to now; `toClient`: so that the own mail program opens it. */
@@ -50,23 +50,23 @@ export interface HeldWatchPorts extends Pick<ProtectContext, 'layout' | 'nowMs' 
   /** Directories have said what they know of all of these. */
   readonly areKnown: (addresses: readonly string[]) => Promise<boolean>;
   /** Writes into the held mail which rule is not to hold it again, or that it goes back. */
-  readonly writeWish: (holdId: string, wish: ReleaseRequest) => Promise<void>;
+  readonly applyRequest: (holdId: string, request: ReleaseRequest) => Promise<void>;
 }
 
-export function releaseJob(ports: HeldWatchPorts): Job {
+export function releaseJob(ports: ReleasePorts): Job {
   let seen: bigint | null = null;
-  let lookedMs = 0;
+  let checkedMs = 0;
 
   async function run(): Promise<void> {
     for (const holdId of requestedReleases(ports.layout)) {
       if (await isReady(ports, holdId)) release(ports, holdId, 'asked for');
     }
     const position = ports.position();
-    if (position === seen && ports.nowMs() - lookedMs < RECHECK_MS) return;
-    lookedMs = ports.nowMs();
+    if (position === seen && ports.nowMs() - checkedMs < RECHECK_MS) return;
+    checkedMs = ports.nowMs();
     let allDone = true;
     for (const { holdId, held } of heldMails(ports.layout)) {
-      const why = held ? await mayGoOn(ports, held) : 'half released before';
+      const why = held ? await releaseReason(ports, held) : 'half released before';
       if (why !== null && !release(ports, holdId, why)) allDone = false;
     }
     seen = allDone ? position : null; // What is busy has its turn at the next look.
@@ -76,12 +76,15 @@ export function releaseJob(ports: HeldWatchPorts): Job {
 }
 
 /** False: not now, or never. */
-async function isReady({ layout, writeWish, log }: HeldWatchPorts, holdId: string): Promise<boolean> {
-  const wish = readReleaseRequest(layout, holdId);
+async function isReady(
+  { layout, applyRequest: applyReleaseRequest, log }: ReleasePorts,
+  holdId: string,
+): Promise<boolean> {
+  const request = readReleaseRequest(layout, holdId);
   const isToReturn = heldMail(layout, holdId)?.held?.reason === BEING_RETURNED;
-  if (wish.pastRule === null && !wish.sendBack && !isToReturn) return true;
+  if (request.pastRule === null && !request.sendBack && !isToReturn) return true;
   try {
-    await writeWish(holdId, wish);
+    await applyReleaseRequest(holdId, request);
     return true;
   } catch (error) {
     const { code, message } = error as Error & { code?: string };
@@ -92,8 +95,8 @@ async function isReady({ layout, writeWish, log }: HeldWatchPorts, holdId: strin
 }
 
 /** Null: what it waits for is not here. */
-async function mayGoOn(
-  { possible, hasNews, areKnown }: HeldWatchPorts,
+async function releaseReason(
+  { possible, hasNews, areKnown }: ReleasePorts,
   held: HeldMail,
 ): Promise<string | null> {
   const { waitsFor = [], sender, recipients } = held;
@@ -111,24 +114,24 @@ async function mayGoOn(
 }
 
 /** False: it is to be tried again. */
-function release({ layout, log }: HeldWatchPorts, holdId: string, why: string): boolean {
-  const end = releaseHeld(layout, holdId);
-  if (end === 'released') log.info({ holdId, why }, 'held mail released');
-  return end !== 'busy';
+function release({ layout, log }: ReleasePorts, holdId: string, why: string): boolean {
+  const result = releaseHeld(layout, holdId);
+  if (result === 'released') log.info({ holdId, why }, 'held mail released');
+  return result !== 'busy';
 }
 
 /** By which methods a recipient of a held mail can be written to now, asked as the mail line asks it. */
-export const nowPossible =
+export const availableMethods =
   (
     { webmail }: Pick<ReadModels, 'webmail'>,
-    answer: (question: string, params: unknown) => Promise<unknown>,
-  ): HeldWatchPorts['possible'] =>
+    answer: (request: string, params: unknown) => Promise<unknown>,
+  ): ReleasePorts['possible'] =>
   async (address, toClient, { sender: writer, heldAtMs: receivedAtMs }): Promise<readonly Method[]> => {
     const sender = webmail.hasServers() ? writer : null;
     const base = { sender, claim: plainClaim(null), zone: 'inside', receivedAtMs } as const;
-    const question: FactsQuestion = { ...base, recipients: [address], ruleBooks: [] };
+    const request: FactsRequest = { ...base, recipients: [address], ruleBooks: [] };
     // Where nobody says whether a certificate is revoked, the mail goes on waiting.
-    const facts = (await answer('facts', question).catch(nothingWhenUnavailable)) as FactsAnswer | null;
+    const facts = (await answer('facts', request).catch(nothingWhenUnavailable)) as FactsResponse | null;
     const [known] = facts?.recipients ?? [];
     const keys = toClient ? known?.client : known;
     return [
@@ -147,22 +150,22 @@ function nothingWhenUnavailable(error: Error & { readonly code?: unknown }): nul
  * Writes into a held mail what an operator wants of it: which rule it passes from now on (SpoolHeader.pastRules), or that it
  * goes back to its sender (SpoolHeader.sendBack). Durable when resolved.
  */
-export async function writeWish(
+export async function applyReleaseRequest(
   layout: Layout,
   keys: Pick<KeysPort, 'openSealedKey'>,
   holdId: string,
-  wish: ReleaseRequest,
+  request: ReleaseRequest,
 ): Promise<void> {
   return withSealedFile(sealedOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
     const { octets } = file;
-    const { header, why } = asWished(file.header, wish);
+    const { header, why } = withRequest(file.header, request);
     // The same recipients of the same mail are the same hold: it is put over itself.
     await holdMail(layout, header, octets, header.envelope.recipients, why);
   });
 }
 
 /** The last wish counts: a mail that was to be returned is not, once somebody wants it to be processed. */
-function asWished(
+function withRequest(
   { sendBack: _, ...header }: SpoolHeader,
   { pastRule, sendBack }: ReleaseRequest,
 ): { header: SpoolHeader; why: HoldReason } {

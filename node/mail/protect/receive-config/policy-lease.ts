@@ -17,10 +17,10 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const POLL_MS = 1000;
-const LASTS_MS = 5000; // Some looks; a restart takes about as long.
+const LEASE_MS = 5000; // Some looks; a restart takes about as long.
 
 /** Gives the function that stops it; from then on nothing is refused for good. */
-export async function tellPolicyUntil(
+export async function servePolicyLease(
   { receivePolicyUntil: path, policyUntilSocket }: Pick<Layout, 'receivePolicyUntil' | 'policyUntilSocket'>,
   models: Pick<ReadModels, 'position'>,
   statusOf: () => Promise<LogStatus>,
@@ -28,7 +28,7 @@ export async function tellPolicyUntil(
   log: Log,
 ): Promise<() => Promise<void>> {
   let untilMs = 0;
-  const complain = (error: Error): void =>
+  const onError = (error: Error): void =>
     log.error({ error: error.message }, 'recipients cannot be refused for good');
   const run = async (signal: AbortSignal): Promise<void> => {
     const atMs = Date.now();
@@ -37,17 +37,17 @@ export async function tellPolicyUntil(
     if (status.mode === 'single') return rmSync(path, { force: true });
     // Earlier versions read the time in it.
     if (!existsSync(path)) writeFileSync(path, '0', { mode: 0o640 });
-    if (isAllHere(status, models.position)) untilMs = atMs + LASTS_MS;
+    if (isUpToDate(status, models.position)) untilMs = atMs + LEASE_MS;
   };
   const jobs = startJobs(log, [
     { name: 'renew recipient policy lease', intervalMs: POLL_MS, run, runAtStart: true, detached: true },
   ]);
   const respond = (): Promise<string> => refreshPolicy().then(() => String(untilMs));
-  const socket = await serveValue(policyUntilSocket, respond, complain);
+  const socket = await serveValue(policyUntilSocket, respond, onError);
   return async () => void (await Promise.all([jobs.stop(), socket.close()]));
 }
 
-function isAllHere({ obstacle, quorumHead }: LogStatus, position: bigint): boolean {
+function isUpToDate({ obstacle, quorumHead }: LogStatus, position: bigint): boolean {
   const isCutOff = obstacle === 'no-quorum' || obstacle === 'fenced';
   return !isCutOff && quorumHead !== null && position >= quorumHead;
 }

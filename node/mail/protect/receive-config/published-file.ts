@@ -37,11 +37,14 @@ export function receiveConfigJob(
   }
   const publishRecipients = publisher(layout.receivePolicy, recipientPolicyOf);
   const publishDevices = publisher(layout.receiveDevices, devicesFileOf);
-  const publishRules = publisher(layout.receiveConnectionRules, ({ connectionPolicy: { rules, limits } }) => ({
-    v: 1,
-    rules,
-    limits,
-  }));
+  const publishRules = publisher(
+    layout.receiveConnectionRules,
+    ({ connectionPolicy: { rules, limits } }) => ({
+      v: 1,
+      rules,
+      limits,
+    }),
+  );
   function run(): void {
     publishRecipients();
     publishDevices();
@@ -91,8 +94,8 @@ function recipientPolicyOf({
     // Mail still comes for names of before a marriage, and for colleagues who have left and have a successor.
     for (const address of people.formerAddresses()) addresses.add(address.toLowerCase());
     for (const { address } of deputies.all())
-      for (const one of [address, ...directory.addressesOfAccount(address).former])
-        addresses.add(one.toLowerCase());
+      for (const item of [address, ...directory.addressesOfAccount(address).former])
+        addresses.add(item.toLowerCase());
   }
   return {
     v: 1,
@@ -110,11 +113,13 @@ function recipientPolicyOf({
 
 /** Tells `receive` which devices prove that they are inside, and by what. */
 function devicesFileOf({ devices, certificates: known }: ReadModels): DevicesFile {
-  const isRevoked = (one: DeviceCertificate): boolean =>
-    one.by === 'fingerprint' && known.get(one.sha256)?.status === 'revoked';
+  const isRevoked = (item: DeviceCertificate): boolean =>
+    item.by === 'fingerprint' && known.get(item.sha256)?.status === 'revoked';
   const on = devices.all().filter(({ isOn }) => isOn);
   const authorities = on.flatMap(({ certificates }) =>
-    certificates.flatMap((one) => (one.by === 'name' && one.authority !== 'public' ? [one.authority] : [])),
+    certificates.flatMap((item) =>
+      item.by === 'name' && item.authority !== 'public' ? [item.authority] : [],
+    ),
   );
   return {
     v: 1,
@@ -126,16 +131,16 @@ function devicesFileOf({ devices, certificates: known }: ReadModels): DevicesFil
       mailsPerHour: settings.mailsPerHour,
       endsAtMs: settings.endsAtMs,
       passwords: passwords.map(({ verifier, untilMs }) => ({ verifier, untilMs })),
-      certificates: certificates.filter((one) => !isRevoked(one)).map(toldCertificate),
+      certificates: certificates.filter((item) => !isRevoked(item)).map(publishedCertificate),
     })),
     authorities: [...new Set(authorities)].sort(),
   };
 }
 
-const toldCertificate = (one: DeviceCertificate): DeviceCertificate =>
-  one.by === 'fingerprint' || one.authority === 'public'
-    ? one
-    : { ...one, authority: fingerprintOf(one.authority) };
+const publishedCertificate = (item: DeviceCertificate): DeviceCertificate =>
+  item.by === 'fingerprint' || item.authority === 'public'
+    ? item
+    : { ...item, authority: fingerprintOf(item.authority) };
 
 const fingerprintOf = (pem: string): string =>
   new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();

@@ -12,7 +12,7 @@ import {
   externalRequestStream,
   seenBy,
 } from '#domain/pki/certificates/external-request.ts';
-import type { ChallengeMail, Questions } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { ChallengeMail, Requests } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import {
   challengeResponse,
   type OpenOrder,
@@ -32,15 +32,15 @@ interface ChallengePorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
-export interface ChallengeAnswers {
+export interface ChallengeHandler {
   isExpected(mail: ChallengeMail): Promise<boolean>;
-  respond(mail: Questions['challengeResponse'][0]): Promise<string | null>;
+  respond(mail: Requests['challengeResponse'][0]): Promise<string | null>;
 }
 
 type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
 type OpenRequest = Waiting & { readonly order: OpenOrder };
 
-export function challengeAnswers(ports: ChallengePorts): ChallengeAnswers {
+export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   const { models, seen, ledger, node, nowMs } = ports;
 
   /** Null: nobody waits for an authority that proves addresses by mail. */
@@ -67,7 +67,7 @@ export function challengeAnswers(ports: ChallengePorts): ChallengeAnswers {
 
   /** What became of the mail; false: the order has gone on without it. */
   async function record(
-    { address, spoolId }: Questions['challengeResponse'][0],
+    { address, spoolId }: Requests['challengeResponse'][0],
     order: OpenOrder,
     [instead, askAt]: readonly [string, number],
   ): Promise<boolean> {
@@ -75,13 +75,13 @@ export function challengeAnswers(ports: ChallengePorts): ChallengeAnswers {
     const resume = writeOrder(order);
     const command = { type: 'PutOffExternalRequest', askAt, why: '', resume, instead, at } as const;
     const stream = externalRequestStream(address);
-    const done = await execute(ledger, externalRequestDecider, stream, command, {
+    const result = await execute(ledger, externalRequestDecider, stream, command, {
       requestId: `challenge|${spoolId}|${addressKey(address)}`,
       actor: `node/${node}`,
       reason: 'challenge of an authority',
       atMs: at,
     });
-    return done.kind === 'done';
+    return result.kind === 'done';
   }
 
   return {

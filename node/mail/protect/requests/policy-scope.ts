@@ -8,8 +8,8 @@ import { organisationOfMail } from '#domain/mail/author.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type {
   DecidingBook,
-  FactsAnswer,
-  FactsQuestion,
+  FactsRequest,
+  FactsResponse,
   SentRuleBook,
 } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -21,14 +21,14 @@ export const listenersOf =
   (name: string): string | null =>
     receive.listeners.find((listener) => listener.name === name)?.organisation ?? null;
 
-export interface Ruling {
+export interface PolicyScope {
   /** Of the mail as a whole. */
   readonly ruleBook: DecidingBook;
   readonly newRuleBooks: readonly SentRuleBook[];
   of(recipient: string): DecidingBook;
   /** The address is in a mail domain of the organisation whose mail it is; from outside, of any of them. */
   isOurs(address: string): boolean;
-  readonly owners: Pick<FactsAnswer, 'domainOwners' | 'ownersEdition'>;
+  readonly owners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'>;
   /** Mail for this recipient comes in again. */
   comesBack(recipient: string): boolean;
   /** The sender is of another organisation than this recipient. */
@@ -39,17 +39,21 @@ const editions = new WeakMap<object, number>();
 let lastEdition = 0;
 
 /** A data centre has thousands of mail domains: they go to a worker when they change, not with each mail. */
-function ownersFor({ organisations, people }: ReadModels, question: FactsQuestion): Ruling['owners'] {
+function ownersFor({ organisations, people }: ReadModels, request: FactsRequest): PolicyScope['owners'] {
   if (!organisations.areSeveral()) return { domainOwners: {} };
   const owners = people.domainOwners();
   const ownersEdition = editions.get(owners) ?? ++lastEdition;
   editions.set(owners, ownersEdition);
-  return { domainOwners: ownersEdition === question.ownersEdition ? {} : owners, ownersEdition };
+  return { domainOwners: ownersEdition === request.ownersEdition ? {} : owners, ownersEdition };
 }
 
 /** `boundTo`: the organisation whose mail server alone uses the listener; null: the mail itself tells. */
-export function rulingOf(models: ReadModels, question: FactsQuestion, boundTo: string | null): Ruling {
-  const { sender, claim, zone, recipients } = question;
+export function policyScopeOf(
+  models: ReadModels,
+  request: FactsRequest,
+  boundTo: string | null,
+): PolicyScope {
+  const { sender, claim, zone, recipients } = request;
   const organisationOf = (address: string): string | null => models.people.organisationOf(address);
   const inside = zone === 'inside';
   const writer = inside
@@ -70,13 +74,13 @@ export function rulingOf(models: ReadModels, question: FactsQuestion, boundTo: s
   const from = sender === null ? null : organisationOf(sender);
   return {
     ruleBook,
-    newRuleBooks: [...used.values()].filter(({ position }) => !question.ruleBooks.includes(position)),
+    newRuleBooks: [...used.values()].filter(({ position }) => !request.ruleBooks.includes(position)),
     of: (recipient) => deciding.get(recipient) ?? ruleBook,
     isOurs: (address) => {
       const owner = organisationOf(address);
       return writer === null ? owner !== null : owner === writer;
     },
-    owners: ownersFor(models, question),
+    owners: ownersFor(models, request),
     comesBack: (recipient) => {
       const owner = organisationOf(recipient);
       return writer !== null && owner !== null && owner !== writer;

@@ -23,14 +23,14 @@ import {
 } from '#node/pki/keyring/encryption-keys.ts';
 import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { PeopleDirectory } from '../directory/user-directory.ts';
-import type { FactsQuestion, RecipientKeys } from '../pipeline/contracts/requests.ts';
-import type { Ruling } from './policy-scope.ts';
+import type { UserDirectory } from '../directory/user-directory.ts';
+import type { FactsRequest, RecipientKeys } from '../pipeline/contracts/requests.ts';
+import type { PolicyScope } from './policy-scope.ts';
 
 interface RecipientPorts {
   readonly models: ReadModels;
   readonly judge: EncryptionValidator;
-  readonly directory: PeopleDirectory;
+  readonly directory: UserDirectory;
   readonly search: Pick<PartnerKeySearch, 'summaryFor'>;
   readonly nowMs: () => number;
 }
@@ -47,29 +47,31 @@ export const partnerKeysOf = async (
 
 export async function recipientKeys(
   ports: RecipientPorts,
-  question: FactsQuestion,
-  ruling: Ruling,
+  request: FactsRequest,
+  scope: PolicyScope,
   address: string,
 ): Promise<RecipientKeys> {
   const { models } = ports;
   const nowMs = ports.nowMs();
   const names = models.reach.namesOf(address);
-  const exact = names.map((name) => exactProfile(models.partners.inForce(name))).find((one) => one !== null);
+  const exact = names
+    .map((name) => exactProfile(models.partners.inForce(name)))
+    .find((item) => item !== null);
   const found = await partnerKeysOf(ports, address, nowMs);
-  const { certificate, openPgp } = exact ? asDemanded(found, exact) : found;
-  const isOurs = ruling.isOurs(address);
+  const { certificate, openPgp } = exact ? restrictToProfile(found, exact) : found;
+  const isOurs = scope.isOurs(address);
   return {
     address,
     language: languageOf(models, address),
     notices: models.notices.templateFor(address, models.people.organisationOf(address))?.[
       languageOf(models, address)
     ],
-    ruleBook: ruling.of(address),
+    ruleBook: scope.of(address),
     isOurs,
     enrolled: isOurs && models.people.person(address) !== null,
-    senderIsOther: ruling.isOther(address),
-    person: ruling.comesBack(address) ? UNLISTED : ports.directory.about(address),
-    comesBack: ruling.comesBack(address),
+    senderIsOther: scope.isOther(address),
+    person: scope.comesBack(address) ? UNLISTED : ports.directory.about(address),
+    comesBack: scope.comesBack(address),
     certificate: certificate.found,
     whyNoCertificate: certificate.why,
     ...(certificate.unchecked && { failedLookup: certificate.unchecked }),
@@ -82,8 +84,8 @@ export async function recipientKeys(
     // `name+tag@` is the same person: only the keys of others must not open a mail.
     decryptCertificates: names.flatMap((name) => decryptCertificates(models, name)),
     decryptOpenPgp: names.flatMap((name) => decryptOpenPgpKeys(models, name)),
-    pdf: pdfFacts(models, question, ruling, address, nowMs),
-    ...webmailFacts(models, question, ruling, address),
+    pdf: pdfFacts(models, request, scope, address, nowMs),
+    ...webmailFacts(models, request, scope, address),
     ...(exact && { exactProfile: exact }),
   };
 }
@@ -102,18 +104,18 @@ export const languageOf = (models: ReadModels, address: string): Language =>
   models.people.domainOf(address)?.settings.language ?? 'en';
 
 /** Never somebody outside whose mail is passed on. */
-const isToldPasswords = (sender: string | null, ruling: Ruling): boolean =>
-  sender !== null && !isRewrittenSender(sender) && ruling.isOurs(sender);
+const mayReceivePasswords = (sender: string | null, scope: PolicyScope): boolean =>
+  sender !== null && !isRewrittenSender(sender) && scope.isOurs(sender);
 
 function webmailFacts(
   { webmail }: ReadModels,
-  { sender, zone, receivedAtMs: receivedAt }: FactsQuestion,
-  ruling: Ruling,
+  { sender, zone, receivedAtMs: receivedAt }: FactsRequest,
+  scope: PolicyScope,
   recipient: string,
 ): Pick<RecipientKeys, 'webmail'> {
   if (!webmail.hasServers()) return {};
   const servers = webmail.servers().length;
-  const senderIsOurs = isToldPasswords(sender, ruling);
+  const senderIsOurs = mayReceivePasswords(sender, scope);
   const account = webmail.account(recipient);
   return {
     webmail: webmailFactsOf({
@@ -125,16 +127,16 @@ function webmailFacts(
 
 function pdfFacts(
   models: ReadModels,
-  question: FactsQuestion,
-  ruling: Ruling,
+  request: FactsRequest,
+  scope: PolicyScope,
   recipient: string,
   nowMs: number,
 ): PdfFacts {
-  const { sender, zone, receivedAtMs } = question;
+  const { sender, zone, receivedAtMs } = request;
   const pairSender = models.pdf.senderOfPair(sender ?? '', models.people.organisationOf(sender ?? ''));
   return pdfFactsOf({
     sender,
-    senderIsOurs: isToldPasswords(sender, ruling),
+    senderIsOurs: mayReceivePasswords(sender, scope),
     zone,
     pair: models.pdf.pair(pairSender, recipient),
     invitation: models.pdf.invitation(pairSender, recipient),
@@ -143,7 +145,7 @@ function pdfFacts(
   });
 }
 
-interface Ways {
+interface EncryptionKeys {
   readonly certificate: Found;
   readonly openPgp: Found;
 }
@@ -152,7 +154,7 @@ interface Ways {
  * What is left of the ways to write to a partner whose profile names the only algorithms that may be used.
  * S/MIME alone, with an RSA key that is long enough.
  */
-function asDemanded({ certificate }: Ways, profile: ProfileName): Ways {
+function restrictToProfile({ certificate }: EncryptionKeys, profile: ProfileName): EncryptionKeys {
   const none = (cause: 'profileSmimeOnly' | 'profileNeedsRsa'): Found => ({
     found: null,
     why: reason(`cause.${cause}`, { profile }),
@@ -171,14 +173,14 @@ function asDemanded({ certificate }: Ways, profile: ProfileName): Ways {
 export async function absenceOf(
   models: ReadModels,
   address: string,
-  { receivedAtMs }: FactsQuestion,
-  { isOurs }: Ruling,
+  { receivedAtMs }: FactsRequest,
+  { isOurs }: PolicyScope,
   keys: (of: string) => Promise<RecipientKeys>,
 ): Promise<RecipientKeys['absent']> {
   if (!isOurs(address)) return undefined;
   const { people } = models;
   const { readers, alone } = readersFor(address, receivedAtMs, (absent) =>
-    deputyOf(models, absent, receivedAtMs),
+    delegateOf(models, absent, receivedAtMs),
   );
   // A mail domain may have been removed since, or have gone to another organisation.
   const organisation = people.organisationOf(address);
@@ -191,7 +193,7 @@ export async function absenceOf(
 }
 
 /** Whichever address of the absent one the deputy was appointed for: a mail may come to an older one, or one with a tag. */
-function deputyOf(models: ReadModels, absent: string, atMs: number): DeputyState {
+function delegateOf(models: ReadModels, absent: string, atMs: number): DeputyState {
   const { deputies, directory, reach } = models;
   const found = reach
     .namesOf(absent)
@@ -199,7 +201,7 @@ function deputyOf(models: ReadModels, absent: string, atMs: number): DeputyState
     // Named before the address went to somebody else: for who had it then.
     .filter((address) => deputies.namedAtMs(address) >= directory.takenAtMs(address))
     .map((address) => deputies.of(address));
-  return found.find((one) => one !== null && one.from <= atMs && atMs < one.until) ?? null;
+  return found.find((item) => item !== null && item.from <= atMs && atMs < item.until) ?? null;
 }
 
 /** Also those from before a rename, and those of somebody who has left. */
@@ -210,7 +212,7 @@ function addressesOfOwner(
   const listed = directory.addressesOf(address);
   const { present, former } = directory.addressesOfAccount(address);
   // An operator may have given it to somebody whom no list has.
-  const isGiven = (one: string): boolean => people.person(one)?.byOperator === true;
+  const isGiven = (item: string): boolean => people.person(item)?.byOperator === true;
   if (former.includes(entryKey(address)) && isGiven(address)) return listed;
-  return [...new Set([...listed, ...present, ...former.filter((one) => !isGiven(one))])];
+  return [...new Set([...listed, ...present, ...former.filter((item) => !isGiven(item))])];
 }

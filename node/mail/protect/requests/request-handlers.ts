@@ -2,12 +2,12 @@
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { type Author, authorOf, type OurPeople, strangerOf } from '#domain/mail/author.ts';
+import { type Author, authorOf, externalSenderOf, type LocalUsers } from '#domain/mail/author.ts';
 import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { cloudWaysOf, organisationOfCloud, peopleOfCloud } from '#node/mail/protect/cloud/cloud-routes.ts';
+import { cloudRoutingOf, isUserOfCloud, organisationOfCloud } from '#node/mail/protect/cloud/cloud-routes.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
@@ -17,53 +17,55 @@ import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type PeopleDirectory, senderPerson } from '../directory/user-directory.ts';
+import { senderPerson, type UserDirectory } from '../directory/user-directory.ts';
 import type { Learn } from '../key-learning/learn-capabilities.ts';
-import type { KeepOpenPgpKey } from '../key-learning/store-openpgp-key.ts';
+import type { ImportOpenPgpKey } from '../key-learning/store-openpgp-key.ts';
 import { mailSigning } from '../notices/system-mail.ts';
-import type { AnswerPdfPassword } from '../pdf/pdf-passwords.ts';
+import type { PdfPasswordHandler } from '../pdf/pdf-passwords.ts';
 import type {
-  AlertTurn,
-  FactsAnswer,
-  FactsQuestion,
-  Questions,
+  AlertQuota,
+  FactsRequest,
+  FactsResponse,
+  RecallRequest,
   RecipientKeys,
-  TakeBackQuestion,
+  Requests,
 } from '../pipeline/contracts/requests.ts';
-import type { AnswerMailbox } from '../webmail/mailbox-requests.ts';
-import type { ChallengeAnswers } from './acme-challenges.ts';
-import { type Ruling, rulingOf } from './policy-scope.ts';
+import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
+import type { ChallengeHandler } from './acme-challenges.ts';
+import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
 import { absenceOf, languageOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
 
 const ALERTS_MAX = 20;
 const COUNTED_MAX = 10_000; // Addresses and rules within the hour; beyond it the oldest begin anew.
 
-export interface AnswerPorts {
+export interface HandlerPorts {
   readonly models: ReadModels;
   readonly judge: CertificateValidator;
-  readonly directory: PeopleDirectory;
+  readonly directory: UserDirectory;
   readonly provision: ProvisionKeys;
   readonly learn: Learn;
-  readonly keepOpenPgpKey: KeepOpenPgpKey;
+  readonly keepOpenPgpKey: ImportOpenPgpKey;
   readonly areKept: (ids: readonly string[]) => Promise<boolean>;
-  readonly pdfPassword: AnswerPdfPassword;
-  readonly mailbox: AnswerMailbox;
-  readonly takeBack: (letters: TakeBackQuestion) => Promise<boolean>;
+  readonly pdfPassword: PdfPasswordHandler;
+  readonly mailbox: MailboxHandler;
+  readonly takeBack: (letters: RecallRequest) => Promise<boolean>;
   readonly search: Omit<PartnerKeySearch, 'hasNewKeys' | 'refresh'>;
   /** Resolves when the read models know them. */
   readonly keepFound: (found: FoundKeys) => Promise<void>;
   readonly timeStamp: TimeStampProvider;
-  readonly challenges: ChallengeAnswers;
+  readonly challenges: ChallengeHandler;
   /** The organisation whose mail server alone may use a listener; null: any may. */
   readonly organisationOfListener: (listener: string) => string | null;
   readonly nowMs: () => number;
 }
 
-type Answers = { [Q in keyof Questions]: (params: Questions[Q][0]) => Promise<Questions[Q][1]> };
+type Handlers = { [Q in keyof Requests]: (params: Requests[Q][0]) => Promise<Requests[Q][1]> };
 
-export function answersTo(ports: AnswerPorts): (question: string, params: unknown) => Promise<unknown> {
-  const turnOf = alertTurns(ports.nowMs);
-  const answers: Answers = {
+export function createRequestHandler(
+  ports: HandlerPorts,
+): (request: string, params: unknown) => Promise<unknown> {
+  const quotaOf = alertRateLimiter(ports.nowMs);
+  const handlers: Handlers = {
     challengeExpected: (mail) => ports.challenges.isExpected(mail),
     challengeResponse: async (mail) => ({ response: await ports.challenges.respond(mail) }),
     facts: (params) => factsOf(ports, params),
@@ -87,7 +89,8 @@ export function answersTo(ports: AnswerPorts): (question: string, params: unknow
     keySources: async ({ address, methods }) => {
       const { sources: all, waitMs } = ports.models.keySearch.search;
       const sources = ports.search.sourcesFor(address, methods);
-      const hasKey = all.length > 0 && sources.length === 0 && (await possibleNow(ports, address)).length > 0;
+      const hasKey =
+        all.length > 0 && sources.length === 0 && (await availableMethods(ports, address)).length > 0;
       return { sources, waitMs, hasKey };
     },
     askKeySource: ({ source, address, withinMs }) => ports.search.ask(source, address, withinMs),
@@ -98,48 +101,48 @@ export function answersTo(ports: AnswerPorts): (question: string, params: unknow
     foundKeys: async (found) => {
       if (found.certificates.length + found.openPgp.length > 0) await ports.keepFound(found);
       if (found.mail) ports.search.used(found.source, found.address);
-      return { possible: await possibleNow(ports, found.address) };
+      return { possible: await availableMethods(ports, found.address) };
     },
     pdfPassword: (params) => ports.pdfPassword(params),
     mailbox: (params) => ports.mailbox(params),
     takeBack: (params) => ports.takeBack(params),
-    alertTurn: async ({ to, rules }) => turnOf(to, rules),
+    alertTurn: async ({ to, rules }) => quotaOf(to, rules),
     openPgpSigners: async (params) => openPgpSigners(ports.models, params),
     mailSigning: async ({ version }) => {
       const signing = mailSigning(ports.models);
       return signing.version === version ? null : signing;
     },
   };
-  return (question, params) => {
-    if (!Object.hasOwn(answers, question)) throw new Error(`no answer to ${question}`);
-    return answers[question as keyof Answers](params as never);
+  return (request, params) => {
+    if (!Object.hasOwn(handlers, request)) throw new Error(`no answer to ${request}`);
+    return handlers[request as keyof Handlers](params as never);
   };
 }
 
 const NOT_FROM_INSIDE: Author = { address: null, whyNot: reason('cause.notFromInside') };
 
 /** Judging a certificate may wait for a CRL; when the log went on meanwhile, the facts are gathered again. */
-async function factsOf(ports: AnswerPorts, question: FactsQuestion): Promise<FactsAnswer> {
+async function factsOf(ports: HandlerPorts, request: FactsRequest): Promise<FactsResponse> {
   const { models } = ports;
   for (;;) {
     const { position } = models;
-    const { listener = '', cloud } = question;
+    const { listener = '', cloud } = request;
     const boundTo = cloud ? organisationOfCloud(models, cloud) : ports.organisationOfListener(listener);
-    const ruling = rulingOf(models, question, boundTo);
-    const facts = policyFacts(models, question, ruling, ports.nowMs());
-    const sender = facts.author.address ?? question.sender;
+    const scope = policyScopeOf(models, request, boundTo);
+    const facts = policyFacts(models, request, scope, ports.nowMs());
+    const sender = facts.author.address ?? request.sender;
     const keysOf = (of: string): Promise<RecipientKeys> =>
-      recipientKeys(ports, { ...question, sender }, ruling, of);
+      recipientKeys(ports, { ...request, sender }, scope, of);
     const recipients = await Promise.all(
-      question.recipients.map(async (address) => ({
+      request.recipients.map(async (address) => ({
         ...(await keysOf(address)),
-        absent: await absenceOf(models, address, question, ruling, keysOf),
+        absent: await absenceOf(models, address, request, scope, keysOf),
       })),
     );
     if (models.position !== position) continue;
     return {
       ...facts,
-      senderPerson: senderPerson(ports.directory, question, facts.author, facts.sender?.isOurs === true),
+      senderPerson: senderPerson(ports.directory, request, facts.author, facts.sender?.isOurs === true),
       knowledge: `${position} ${ports.judge.revision}`,
       recipients,
     };
@@ -148,23 +151,23 @@ async function factsOf(ports: AnswerPorts, question: FactsQuestion): Promise<Fac
 
 function policyFacts(
   models: ReadModels,
-  question: FactsQuestion,
-  ruling: Ruling,
+  request: FactsRequest,
+  scope: PolicyScope,
   nowMs: number,
-): Omit<FactsAnswer, 'recipients' | 'knowledge' | 'senderPerson'> {
-  const { sender, claim, zone } = question;
-  const mayBeBy = peopleOfCloud(models, question.cloud);
-  const people: OurPeople = {
-    isOurs: (address) => ruling.isOurs(address) && mayBeBy(address),
+): Omit<FactsResponse, 'recipients' | 'knowledge' | 'senderPerson'> {
+  const { sender, claim, zone } = request;
+  const mayBeBy = isUserOfCloud(models, request.cloud);
+  const people: LocalUsers = {
+    isOurs: (address) => scope.isOurs(address) && mayBeBy(address),
     isPerson: (address) => models.people.person(address) !== null,
   };
   const author = zone === 'inside' ? authorOf(claim, sender, people) : NOT_FROM_INSIDE;
   const person = author.address ?? sender;
   return {
     position: models.position.toString(),
-    ruleBook: ruling.ruleBook,
-    newRuleBooks: ruling.newRuleBooks,
-    ...ruling.owners,
+    ruleBook: scope.ruleBook,
+    newRuleBooks: scope.newRuleBooks,
+    ...scope.owners,
     draftFields: [...models.policy.drafts()].flatMap(fieldsOf),
     pdfPolicy: models.pdf.policy,
     ...(models.webmail.hasServers() && { webmailReset: models.webmail.policy.resetCommand }),
@@ -183,12 +186,12 @@ function policyFacts(
       person !== null && people.isOurs(person)
         ? models.notices.templateFor(person, models.people.organisationOf(person))
         : undefined,
-    stranger: zone === 'inside' ? strangerOf(claim, sender, author, people) : null,
-    cloud: cloudWaysOf(models.cloudServers, question),
+    stranger: zone === 'inside' ? externalSenderOf(claim, sender, author, people) : null,
+    cloud: cloudRoutingOf(models.cloudServers, request),
   };
 }
 
-async function possibleNow(ports: AnswerPorts, address: string): Promise<SignMethod[]> {
+async function availableMethods(ports: HandlerPorts, address: string): Promise<SignMethod[]> {
   const { certificate, openPgp } = await partnerKeysOf(ports, address, ports.nowMs());
   return [
     ...(certificate.found ? (['smime'] as const) : []),
@@ -215,7 +218,7 @@ function fieldsOf(book: RuleBook | undefined): readonly string[] {
  *
  * In memory: a restart begins a new hour.
  */
-function alertTurns(nowMs: () => number): (to: string, rules: string) => AlertTurn {
+function alertRateLimiter(nowMs: () => number): (to: string, rules: string) => AlertQuota {
   const counted = boundedCache<{ readonly sinceMs: number; count: number }>(COUNTED_MAX);
   return (to, rules) => {
     const key = `${to}\n${rules}`;

@@ -10,14 +10,14 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
-import type { JobEnd, WorkerPool } from '../workers/worker-pool.ts';
+import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
 
 const ATTEMPTS_MAX = 2; // Twice is a pattern; once may be a neighbour's fault.
 
-const DOUBTS_MAX = 8; // With the waits between them almost a minute: a process that restarts is back by then.
-const FOR_EVER_MS = 600_000; // Time to put the right token in; then the mail is held.
-const LATER_MIN_MS = 200;
-const LATER_MAX_MS = 30_000; // When what was missing is back, mail flows again within half a minute.
+const UNCERTAIN_RETRIES_MAX = 8; // With the waits between them almost a minute: a process that restarts is back by then.
+const GIVE_UP_MS = 600_000; // Time to put the right token in; then the mail is held.
+const RETRY_MIN_MS = 200;
+const RETRY_MAX_MS = 30_000; // When what was missing is back, mail flows again within half a minute.
 
 const SMALL_BYTES_MAX = 128 * 1024; // Above it the octets are most of the work.
 
@@ -62,19 +62,19 @@ export function dispatcher<R>(
   marks: string,
   suspects: ReadonlySet<string>,
 ): Dispatcher {
-  const underWay = new Map<string, Promise<void>>();
+  const inFlight = new Map<string, Promise<void>>();
   let aloneChain: Promise<unknown> = Promise.resolve();
   let stopped = false;
   const waits = new Map<string, () => void>();
   const withdrawals = new Map<string, () => Promise<void>>();
   const markOf = (job: SpooledJob): string => `${marks}/${job.spoolId}.attempt`;
 
-  async function bring(job: SpooledJob): Promise<void> {
+  async function runToCompletion(job: SpooledJob): Promise<void> {
     let crashes = attemptsOf(markOf(job));
     let marked = crashes > 0;
-    let waitMs = LATER_MIN_MS;
-    let doubts = 0;
-    let inVainMs = 0;
+    let waitMs = RETRY_MIN_MS;
+    let uncertainRetries = 0;
+    let blockedMs = 0;
     let reason = 'processing failed twice';
     let again = job.again ?? false;
     while (crashes < ATTEMPTS_MAX) {
@@ -87,35 +87,35 @@ export function dispatcher<R>(
       const together = crashes === 0 && !suspects.has(job.spoolId);
       marked ||= !together;
       const tried = again ? { ...job, again } : job;
-      const end = await (together ? ports.pool.run(tried, 'together') : alone(tried, crashes + 1));
+      const result = await (together ? ports.pool.run(tried, 'together') : alone(tried, crashes + 1));
       again = true;
       // Also while stopping: its copies are queued, and would be queued again at the next start.
-      if (end.kind === 'done') {
-        await ports.settle(job, end.report);
+      if (result.kind === 'done') {
+        await ports.settle(job, result.report);
         if (marked) rmSync(markOf(job), { force: true });
         return;
       }
-      if (end.kind === 'later') forget(job, crashes);
+      if (result.kind === 'later') forget(job, crashes);
       if (stopped) return;
-      if (end.kind === 'later' && !ports.isHere(job)) {
+      if (result.kind === 'later' && !ports.isHere(job)) {
         ports.log.info({ spoolId: job.spoolId }, 'mail is not here any more');
         rmSync(markOf(job), { force: true });
         return;
       }
-      if (end.kind === 'later' && withdrawals.has(job.spoolId)) continue;
-      inVainMs = end.kind === 'later' && end.forEver ? inVainMs + waitMs : 0;
-      if (inVainMs > FOR_EVER_MS) {
-        reason = end.reason;
+      if (result.kind === 'later' && withdrawals.has(job.spoolId)) continue;
+      blockedMs = result.kind === 'later' && result.forEver ? blockedMs + waitMs : 0;
+      if (blockedMs > GIVE_UP_MS) {
+        reason = result.reason;
         break;
       }
-      if (end.kind === 'later' && !(end.doubtful && ++doubts >= DOUBTS_MAX)) {
-        ports.log.warn({ spoolId: job.spoolId, reason: end.reason, againInMs: waitMs }, 'mail waits');
-        ports.onWait(job.spoolId, end.reason);
+      if (result.kind === 'later' && !(result.doubtful && ++uncertainRetries >= UNCERTAIN_RETRIES_MAX)) {
+        ports.log.warn({ spoolId: job.spoolId, reason: result.reason, againInMs: waitMs }, 'mail waits');
+        ports.onWait(job.spoolId, result.reason);
         await wait(job.spoolId, waitMs);
-        waitMs = Math.min(waitMs * 2, LATER_MAX_MS);
+        waitMs = Math.min(waitMs * 2, RETRY_MAX_MS);
         if (stopped) return;
       } else {
-        ports.log.warn({ spoolId: job.spoolId, reason: end.reason }, 'mail did not survive its worker');
+        ports.log.warn({ spoolId: job.spoolId, reason: result.reason }, 'mail did not survive its worker');
         crashes += 1;
       }
     }
@@ -130,14 +130,14 @@ export function dispatcher<R>(
   }
 
   /** One after the other: whoever is alone in a worker that dies is the culprit. */
-  function alone(job: SpooledJob, attempt: number): Promise<JobEnd<R>> {
-    const turn = aloneChain.then(async (): Promise<JobEnd<R>> => {
+  function alone(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
+    const next = aloneChain.then(async (): Promise<JobResult<R>> => {
       if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
       writeFileSync(markOf(job), String(attempt));
       return ports.pool.run(job, 'alone');
     });
-    aloneChain = turn.catch(() => {});
-    return turn;
+    aloneChain = next.catch(() => {});
+    return next;
   }
 
   /** Ends early when the process stops; the mail stays spooled. */
@@ -154,16 +154,16 @@ export function dispatcher<R>(
   }
 
   function take(job: SpooledJob): void {
-    if (stopped || underWay.has(job.spoolId)) return;
-    const run = bring(job)
+    if (stopped || inFlight.has(job.spoolId)) return;
+    const run = runToCompletion(job)
       .catch((error: Error) =>
         ports.log.error({ spoolId: job.spoolId, error: error.message }, 'mail stays spooled'),
       )
       .finally(() => {
-        underWay.delete(job.spoolId);
+        inFlight.delete(job.spoolId);
         ports.onWait(job.spoolId, null);
       });
-    underWay.set(job.spoolId, run);
+    inFlight.set(job.spoolId, run);
   }
 
   async function withdraw(job: SpooledJob, timeoutMs: number, end: () => Promise<void>): Promise<boolean> {
@@ -177,7 +177,7 @@ export function dispatcher<R>(
     take(job);
     waits.get(spoolId)?.();
     ports.pool.dequeue((other) => 'spoolId' in other && other.spoolId === spoolId);
-    await Promise.race([underWay.get(spoolId), sleep(timeoutMs, null, { ref: false })]);
+    await Promise.race([inFlight.get(spoolId), sleep(timeoutMs, null, { ref: false })]);
     withdrawals.delete(spoolId);
     await ending;
     return ending !== undefined;
@@ -187,9 +187,9 @@ export function dispatcher<R>(
     take,
     withdraw,
     retry: (spoolId) => waits.get(spoolId)?.(),
-    has: (spoolId) => underWay.has(spoolId),
+    has: (spoolId) => inFlight.has(spoolId),
     async idle() {
-      while (underWay.size > 0) await Promise.all(underWay.values());
+      while (inFlight.size > 0) await Promise.all(inFlight.values());
     },
     stop() {
       stopped = true;
@@ -197,7 +197,7 @@ export function dispatcher<R>(
       for (const end of [...waits.values()]) end();
     },
     get underWay() {
-      return underWay.size;
+      return inFlight.size;
     },
   };
 }

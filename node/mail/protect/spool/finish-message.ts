@@ -19,18 +19,18 @@ import type { SpareKeeper } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 
-export interface EndMail {
+export interface MessageFinisher {
   /** Rejects when the mail is still spooled. */
   end(job: SpooledJob, report: Pick<MailReport, 'recipients' | 'reports'>): Promise<void>;
   close(): Promise<void>;
 }
 
-export function endMail(layout: Layout, spares: SpareKeeper, log: Log): EndMail {
+export function messageFinisher(layout: Layout, spares: SpareKeeper, log: Log): MessageFinisher {
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
   const isCopied = (): boolean => (policy.current()?.shadow ?? 'off') !== 'off';
-  const news = progressClient(layout, isCopied);
+  const progress = progressClient(layout, isCopied);
 
   async function keep({ spoolId, path }: SpooledJob): Promise<void> {
     const kept = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
@@ -48,7 +48,7 @@ export function endMail(layout: Layout, spares: SpareKeeper, log: Log): EndMail 
       await keep(job);
       forgetDone(layout, job.spoolId);
       const copies = recipients.flatMap((recipient) => recipient.copies.map(({ queueId }) => queueId));
-      news.tell({
+      progress.tell({
         type: 'decided',
         spoolId: job.spoolId,
         recipients: recipients.map(({ recipient, end, copies: own }) => ({
@@ -61,6 +61,6 @@ export function endMail(layout: Layout, spares: SpareKeeper, log: Log): EndMail 
         held: recipients.some(({ end }) => end === 'hold'),
       });
     },
-    close: () => news.close(),
+    close: () => progress.close(),
   };
 }

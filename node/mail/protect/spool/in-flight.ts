@@ -10,7 +10,7 @@ import { FILE_MODE } from '#node/platform/files/modes.ts';
 
 const LINE_OCTETS = 128; // A spool id has at most 80 octets of node name and 43 more.
 
-export interface UnderWay {
+export interface InFlight {
   /** Those of an earlier run that did not end cleanly. */
   readonly suspects: ReadonlySet<string>;
   /** The mail begins; the result ends it. */
@@ -19,7 +19,7 @@ export interface UnderWay {
   close(): void;
 }
 
-export function openUnderWay(path: string): UnderWay {
+export function openInFlight(path: string): InFlight {
   const before = existsSync(path) ? readFileSync(path, 'latin1').split('\n') : [];
   const suspects = new Set(before.map((line) => line.trim()).filter((line) => line !== ''));
   const fd = openSync(path, 'w', FILE_MODE);

@@ -18,9 +18,9 @@ const stateSchema = z.object({
   facts: z.number().int().nonnegative(),
   waits: z.array(z.object({ reason: z.string(), mails: z.number().int().positive() })),
 });
-export type LineState = Omit<z.infer<typeof stateSchema>, 'v'>;
+export type PipelineState = Omit<z.infer<typeof stateSchema>, 'v'>;
 
-export interface LineStateTeller {
+export interface PipelineStateWriter {
   facts(count: number): void;
   /** A mail waits because of this; null: it does not any more. */
   mail(spoolId: string, reason: string | null): void;
@@ -28,11 +28,11 @@ export interface LineStateTeller {
   readonly reasons: ReadonlyMap<string, string>;
 }
 
-export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>): LineStateTeller {
+export function pipelineStateWriter({ lineState: path }: Pick<Layout, 'lineState'>): PipelineStateWriter {
   const reasons = new Map<string, string>();
   const counts = new Map<string, number>();
   let facts = 0;
-  let told = '';
+  let written = '';
 
   function count(reason: string, more: 1 | -1): void {
     const mails = (counts.get(reason) ?? 0) + more;
@@ -40,21 +40,21 @@ export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>):
     else counts.delete(reason);
   }
 
-  function tell(): void {
+  function write(): void {
     const waits = [...counts].map(([reason, mails]) => ({ reason, mails }));
     const text = JSON.stringify({ v: 1, facts, waits });
-    if (text === told) return;
+    if (text === written) return;
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
     replaceFile(path, text, FILE_MODE);
-    told = text;
+    written = text;
   }
-  tell();
+  write();
 
   return {
     reasons,
     facts(count) {
       facts = count;
-      tell();
+      write();
     },
     mail(spoolId, given) {
       const [before, reason] = [reasons.get(spoolId), given?.slice(0, REASON_CHARS_MAX)];
@@ -65,13 +65,13 @@ export function lineStateTeller({ lineState: path }: Pick<Layout, 'lineState'>):
         reasons.set(spoolId, reason);
         count(reason, 1);
       }
-      tell();
+      write();
     },
   };
 }
 
 /** Nothing waits where nothing is told. */
-export function readLineState({ lineState: path }: Pick<Layout, 'lineState'>): LineState {
+export function readPipelineState({ lineState: path }: Pick<Layout, 'lineState'>): PipelineState {
   try {
     const { facts, waits } = stateSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
     return { facts, waits };

@@ -18,17 +18,17 @@ import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import { type MailReport, quarantineReport } from '../pipeline/contracts/report.ts';
-import type { EndMail } from './finish-message.ts';
+import type { MessageFinisher } from './finish-message.ts';
 
 interface HoldPorts {
   readonly layout: Layout;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly journal: Pick<Journal, 'write'>;
-  readonly ending: Pick<EndMail, 'end'>;
+  readonly ending: Pick<MessageFinisher, 'end'>;
   readonly nowMs: () => number;
 }
 
-export async function holdWhole(job: SpooledJob, reason: string, ports: HoldPorts): Promise<void> {
+export async function quarantineMessage(job: SpooledJob, reason: string, ports: HoldPorts): Promise<void> {
   const { layout, keys } = ports;
   let file: OpenedFile<SpoolHeader> | null = null;
   try {
@@ -37,7 +37,7 @@ export async function holdWhole(job: SpooledJob, reason: string, ports: HoldPort
     const { sendBack: _, ...header } = pendingHeader(layout, file.header);
     const { octets } = file;
     await holdMail(layout, header, octets, header.envelope.recipients, { reason, waitsFor: [] });
-    await ports.ending.end(job, tell(job, header, octets.sizeBytes, reason, ports));
+    await ports.ending.end(job, trace(job, header, octets.sizeBytes, reason, ports));
   } catch (error) {
     if (!isDamage(error)) throw error;
     holdDamaged(job, file?.header ?? null, error.message, ports);
@@ -76,13 +76,13 @@ function holdDamaged(job: SpooledJob, header: SpoolHeader | null, detail: string
     reason,
     heldAtMs: header?.session.receivedAtMs ?? nowMs(),
   });
-  tell(job, header, size, reason, ports);
+  trace(job, header, size, reason, ports);
   renameSync(job.path, path);
   syncFolder(layout.spoolHold);
   syncFolder(layout.spoolReady);
 }
 
-function tell(
+function trace(
   job: SpooledJob,
   header: SpoolHeader | null,
   sizeBytes: number,

@@ -14,7 +14,7 @@ import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { isSpoolId, spooledFileOf } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import type { EndMail } from './finish-message.ts';
+import type { MessageFinisher } from './finish-message.ts';
 import { pendingHeader } from './quarantine-message.ts';
 
 export interface SpooledEnvelope {
@@ -38,7 +38,7 @@ interface SpoolCommandPorts {
   readonly layout: Layout;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly dispatch: Pick<Dispatcher, 'retry' | 'withdraw'>;
-  readonly ending: Pick<EndMail, 'end'>;
+  readonly ending: Pick<MessageFinisher, 'end'>;
   /** By spool id. */
   readonly reasons: ReadonlyMap<string, string>;
   readonly hold: (job: SpooledJob, reason: string) => Promise<void>;

@@ -22,9 +22,9 @@ const FAULTS_MAX = 100;
 
 const PART = /^application\/tlsrpt\+(?:gzip|json)$/;
 const PART_BYTES_MAX = 10 * 1024 * 1024;
-const KEPT_MAX = 2_000; // Of a year, from those who write most.
+const REPORTS_MAX = 2_000; // Of a year, from those who write most.
 
-export interface KeptReport extends TlsReport {
+export interface StoredReport extends TlsReport {
   readonly receivedAtMs: number;
   /** Its DKIM signature is good. */
   readonly isProven: boolean;
@@ -33,7 +33,7 @@ export interface KeptReport extends TlsReport {
 const receivedFolder = (layout: Layout): string => join(layout.trace, 'tls-reports');
 
 /** Never throws: no mail waits for a report, and the report itself is in the mail. */
-export function keepTlsReport(mail: ClassifiedMail, layout: Layout, nowMs: number): void {
+export function storeTlsReport(mail: ClassifiedMail, layout: Layout, nowMs: number): void {
   if (mail.entity.contentType.value !== 'multipart/report' || mail.header.session.zone !== 'outside') return;
   try {
     const report = reportIn(mail);
@@ -51,19 +51,19 @@ function reportIn({ entity, octets, checked }: ClassifiedMail): TlsReport | null
   return readTlsReport(gather(decodedBody(octets, part)));
 }
 
-function write(report: KeptReport, folder: string): void {
+function write(report: StoredReport, folder: string): void {
   // The same report that comes twice counts once.
   const id = createHash('sha256').update(`${report.organisation}\n${report.id}`).digest('hex').slice(0, 32);
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   // The day in front, so that the oldest are the first.
   const day = new Date(report.toMs).toISOString().slice(0, 10);
   writeFileSync(join(folder, `${day}.${id}.json`), JSON.stringify(report), { mode: FILE_MODE });
-  for (const old of readdirSync(folder).sort().slice(0, -KEPT_MAX))
+  for (const old of readdirSync(folder).sort().slice(0, -REPORTS_MAX))
     rmSync(join(folder, old), { force: true });
 }
 
 /** Of days that end after `sinceMs`. */
-export function keptTlsReports(layout: Layout, sinceMs: number): KeptReport[] {
+export function storedTlsReports(layout: Layout, sinceMs: number): StoredReport[] {
   const folder = receivedFolder(layout);
   const since = new Date(sinceMs).toISOString().slice(0, 10);
   let names: string[] = [];
@@ -74,7 +74,7 @@ export function keptTlsReports(layout: Layout, sinceMs: number): KeptReport[] {
   }
   return names.flatMap((name) => {
     try {
-      return [JSON.parse(readFileSync(join(folder, name), 'utf8')) as KeptReport];
+      return [JSON.parse(readFileSync(join(folder, name), 'utf8')) as StoredReport];
     } catch {
       return [];
     }
@@ -146,12 +146,12 @@ export function readTlsReport(file: Uint8Array): TlsReport | null {
       id: report['report-id'],
       fromMs: report['date-range']['start-datetime'],
       toMs: report['date-range']['end-datetime'],
-      policies: report.policies.slice(0, POLICIES_MAX).map((one) => ({
-        type: one.policy['policy-type'],
-        domain: one.policy['policy-domain'].toLowerCase(),
-        succeeded: one.summary['total-successful-session-count'],
-        failed: one.summary['total-failure-session-count'],
-        faults: (one['failure-details'] ?? []).slice(0, FAULTS_MAX).map((fault) => ({
+      policies: report.policies.slice(0, POLICIES_MAX).map((item) => ({
+        type: item.policy['policy-type'],
+        domain: item.policy['policy-domain'].toLowerCase(),
+        succeeded: item.summary['total-successful-session-count'],
+        failed: item.summary['total-failure-session-count'],
+        faults: (item['failure-details'] ?? []).slice(0, FAULTS_MAX).map((fault) => ({
           type: fault['result-type'],
           host: fault['receiving-mx-hostname'],
           code: fault['failure-reason-code'],

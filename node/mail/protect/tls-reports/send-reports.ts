@@ -12,7 +12,7 @@ import { gzip } from 'node:zlib';
 import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
+import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -24,13 +24,13 @@ import { type ReportFacts, reportBody, reportMail, submitterOf } from './report-
 
 const POLL_MS = 600_000;
 const SPREAD_MS = 4 * 3_600_000; // §4.1: not all at midnight.
-const TRIED_MS = DAY_MS; // §5.5
+const RETRY_WINDOW_MS = DAY_MS; // §5.5
 const LIFETIME_MS = DAY_MS;
-const AT_ONCE = 8;
+const CONCURRENCY = 8;
 const TXT = 16;
 const DNS_MS = 10_000;
 const POST_MS = 30_000;
-const ANSWER_BYTES_MAX = 65_536;
+const RESPONSE_BYTES_MAX = 65_536;
 
 const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
@@ -38,7 +38,7 @@ const doneSchema = z.object({ day: z.string(), domains: z.array(z.string()) });
 
 export interface TlsReportPorts extends Pick<ProtectContext, 'settings' | 'layout' | 'nowMs' | 'log'> {
   readonly fetch: Pick<FetchPort, 'askDns' | 'post'>;
-  readonly write: WriteOwnMail;
+  readonly write: WriteSystemMail;
 }
 
 export function tlsReportsJob(ports: TlsReportPorts): Job {
@@ -52,13 +52,13 @@ export async function sendTlsReports(ports: TlsReportPorts): Promise<void> {
   const { settings, layout, nowMs } = ports;
   const day = dayOf(nowMs() - DAY_MS);
   const dueMs = boundsOf(day).toMs + delayOf(settings.node, day);
-  if (nowMs() < dueMs || nowMs() >= dueMs + TRIED_MS) return;
+  if (nowMs() < dueMs || nowMs() >= dueMs + RETRY_WINDOW_MS) return;
   const done = readDone(layout, day);
   const left = Object.entries(readTlsResults(layout, day)).filter(
     ([domain]) => HOST_NAME.test(domain) && !done.has(domain),
   );
-  for (let at = 0; at < left.length; at += AT_ONCE) {
-    const some = left.slice(at, at + AT_ONCE);
+  for (let at = 0; at < left.length; at += CONCURRENCY) {
+    const some = left.slice(at, at + CONCURRENCY);
     const sent = await Promise.all(
       some.map(([domain, results]) => report(ports, { ...ownFacts(settings), domain, day, results })),
     );
@@ -90,9 +90,13 @@ function readDone(layout: Layout, day: string): Set<string> {
 
 /** False: try again later. */
 async function report(ports: TlsReportPorts, facts: ReportFacts): Promise<boolean> {
-  const end = await ports.fetch.askDns({ name: `_smtp._tls.${facts.domain}`, type: TXT, timeoutMs: DNS_MS });
-  if (end.kind !== 'ok') return false;
-  const uris = reportUris(end.records.map((text) => Buffer.from(text).toString()));
+  const result = await ports.fetch.askDns({
+    name: `_smtp._tls.${facts.domain}`,
+    type: TXT,
+    timeoutMs: DNS_MS,
+  });
+  if (result.kind !== 'ok') return false;
+  const uris = reportUris(result.records.map((text) => Buffer.from(text).toString()));
   if (uris.length === 0) return true;
   const packed = await promisify(gzip)(reportBody(facts));
   for (const uri of uris) if (await submit(ports, facts, uri, packed)) return true; // §3: one of them will do.
@@ -107,11 +111,11 @@ async function submit(
 ): Promise<boolean> {
   if (uri.kind === 'https') {
     const headers = { 'content-type': 'application/tlsrpt+gzip' };
-    const limits = { timeoutMs: POST_MS, bytesMax: ANSWER_BYTES_MAX };
-    const end = await fetch.post({ url: uri.url, body: packed, headers, ...limits });
-    if (end.kind !== 'ok')
-      log.info({ domain: facts.domain, why: end.detail }, 'a report on TLS was not taken');
-    return end.kind === 'ok';
+    const limits = { timeoutMs: POST_MS, bytesMax: RESPONSE_BYTES_MAX };
+    const result = await fetch.post({ url: uri.url, body: packed, headers, ...limits });
+    if (result.kind !== 'ok')
+      log.info({ domain: facts.domain, why: result.detail }, 'a report on TLS was not taken');
+    return result.kind === 'ok';
   }
   await write({
     id: `tls-report ${facts.node} ${facts.day} ${facts.domain}`,

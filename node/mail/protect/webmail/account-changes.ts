@@ -31,7 +31,12 @@ import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
 import { catchUp } from '../context/context.ts';
-import { type FinishOwnMail, noticePieces, type OwnMail, ownMailCopy } from '../notices/system-mail.ts';
+import {
+  type FinishSystemMail,
+  noticePieces,
+  type SystemMail,
+  systemMailCopy,
+} from '../notices/system-mail.ts';
 import type { HandOverPorts } from './hand-over-password.ts';
 
 const POLL_MS = 1000; // Whoever was told a new password on the telephone signs in at once.
@@ -41,13 +46,13 @@ export interface ChangePorts
   readonly ledger: HandOverPorts['ledger'] & Pick<LedgerPort, 'status'>;
   readonly layout: Layout;
   readonly hostname: string;
-  readonly finish: FinishOwnMail;
+  readonly finish: FinishSystemMail;
   /** Whether it is this gateway's turn. */
   readonly leads: () => Promise<boolean>;
 }
 
 export function accountChangesJob(ports: ChangePorts): Job {
-  const run = (): Promise<void> => tellAccountChanges(ports);
+  const run = (): Promise<void> => publishAccountChanges(ports);
   return { name: 'publish webmail account changes', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
@@ -59,7 +64,7 @@ interface DueAccount {
 }
 
 /** What is due now. */
-export async function tellAccountChanges(ports: ChangePorts): Promise<void> {
+export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
   const { models, ledger, leads } = ports;
   const { webmail } = models;
   if (webmail.policy.url === null || webmail.servers().length === 0) return;
@@ -68,28 +73,28 @@ export async function tellAccountChanges(ports: ChangePorts): Promise<void> {
     return what === null ? [] : [{ account, what }];
   });
   if (due.length === 0 || !(await ledger.status()).writable || !(await leads())) return;
-  const acts = due.map((one) => () => doDue(ports, one));
+  const acts = due.map((item) => () => handleDue(ports, item));
   await runAll(acts, isLogReadOnly);
 }
 
-async function doDue(ports: ChangePorts, { account, what }: DueAccount): Promise<void> {
-  const { untold, reminders } = account;
+async function handleDue(ports: ChangePorts, { account, what }: DueAccount): Promise<void> {
+  const { untold: unpublished, reminders } = account;
   if (what === 'expire') await record(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
-  if (what === 'tell' && untold !== null) {
-    await tell(ports, account, false);
-    await record(ports, account, { type: 'RecordWebmailChangeTold', change: untold, at: ports.nowMs() });
+  if (what === 'tell' && unpublished !== null) {
+    await notify(ports, account, false);
+    await record(ports, account, { type: 'RecordWebmailChangeTold', change: unpublished, at: ports.nowMs() });
   }
   if (what === 'remind') {
     const number = reminders + 1;
-    await tell(ports, account, true);
+    await notify(ports, account, true);
     await record(ports, account, { type: 'RemindWebmailPartner', number, at: ports.nowMs() });
   }
 }
 
 function dueOf({ models, nowMs }: ChangePorts, account: WebmailAccount): Due | null {
-  const { invitedUntil, untold, reminders, openedAt } = account;
+  const { invitedUntil, untold: unpublished, reminders, openedAt } = account;
   if (invitedUntil !== null && nowMs() >= invitedUntil) return 'expire';
-  if (untold !== null) return 'tell';
+  if (unpublished !== null) return 'tell';
   const { remindAfterDays } = models.pdf.policy.registration;
   const days = [...remindAfterDays].sort((a, b) => a - b)[reminders];
   return invitedUntil !== null && days !== undefined && nowMs() >= openedAt + days * DAY_MS ? 'remind' : null;
@@ -112,7 +117,7 @@ async function record(
 }
 
 /** The record goes first: a link leads to a mailbox that is there. */
-async function tell(ports: ChangePorts, account: WebmailAccount, isReminder: boolean): Promise<void> {
+async function notify(ports: ChangePorts, account: WebmailAccount, isReminder: boolean): Promise<void> {
   const { models, layout, node } = ports;
   const language = partnerLanguageOf(models, account, account.sender);
   const servers = models.webmail.servers().map(({ name }) => name);
@@ -126,7 +131,7 @@ async function mailFor(
   account: WebmailAccount,
   isReminder: boolean,
 ): Promise<FollowingMail | null> {
-  const { address, status, invitedUntil, password, untold, spoolId, reminders } = account;
+  const { address, status, invitedUntil, password, untold: unpublished, spoolId, reminders } = account;
   if (status !== 'open') return null;
   const { people } = ports.models;
   const isKnown = people.domainOf(account.sender) !== null;
@@ -135,8 +140,8 @@ async function mailFor(
   const what = isInvitation
     ? await invitation(ports, account, isReminder)
     : changeMail(ports, account, sender);
-  const mail: OwnMail = {
-    id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${untold ?? password} ${address}`,
+  const mail: SystemMail = {
+    id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${unpublished ?? password} ${address}`,
     spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
     // The sender of a mail that waits learns that the partner cannot be reached.
     ...(isInvitation && isKnown ? { kind: 'mail', sender } : { kind: 'notice', sender: null }),
@@ -144,7 +149,7 @@ async function mailFor(
     zone: 'outside',
     pieces: noticePieces(ports.nowMs, { from: sender, to: address, ...what }),
   };
-  const { header, pieces } = await ownMailCopy(mail, ports);
+  const { header, pieces } = await systemMailCopy(mail, ports);
   return { header, mail: Buffer.concat([...pieces]).toString('base64') };
 }
 
@@ -163,15 +168,15 @@ async function invitation(
 }
 
 function changeMail({ models }: ChangePorts, account: WebmailAccount, sender: string): WebmailNotice {
-  const { handedOver, password, told, secondRemoved } = account;
+  const { handedOver, password, told: published, secondRemoved } = account;
   const language = partnerLanguageOf(models, account, account.sender);
   const url = models.webmail.policy.url ?? '';
-  if (password <= told) return twoFactorRemovedNotice(language, { sender, url });
+  if (password <= published) return twoFactorRemovedNotice(language, { sender, url });
   const isSeparate = handedOver || models.pdf.policy.delivery === 'messenger';
   return newPasswordNotice(language, {
     sender,
     url,
-    isTwoFactorRemoved: secondRemoved > told,
+    isTwoFactorRemoved: secondRemoved > published,
     password: isSeparate ? 'separately' : { sharedBy: sender },
   });
 }

@@ -14,10 +14,16 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { noticePieces } from '../notices/system-mail.ts';
-import { tellPartner } from './notify-recipient.ts';
-import { answerRecall, RECALL_NEWS, type SenderPorts, tellOfLetter, wantsReceipt } from './notify-sender.ts';
+import { notifyRecipient } from './notify-recipient.ts';
+import {
+  answerRecall,
+  notifySender,
+  RECALL_RESULTS,
+  type SenderPorts,
+  wantsReceipt,
+} from './notify-sender.ts';
 
-export type ObeyNote = (note: Note, account: WebmailAccount) => Promise<void>;
+export type NoteHandler = (note: Note, account: WebmailAccount) => Promise<void>;
 
 interface Ports extends SenderPorts {
   readonly journal: Pick<Journal, 'write'>;
@@ -25,7 +31,7 @@ interface Ports extends SenderPorts {
 }
 
 /** Rejects as the log does; the same note again changes nothing. */
-export function noteObeyer(ports: Ports): ObeyNote {
+export function noteHandler(ports: Ports): NoteHandler {
   const { ledger, keys, models } = ports;
   return async (note, account) => {
     const { address } = account;
@@ -49,13 +55,13 @@ export function noteObeyer(ports: Ports): ObeyNote {
     switch (note.note) {
       case 'waiting':
       case 'ending':
-        return tellPartner(ports, note, account, about);
+        return notifyRecipient(ports, note, account, about);
       case 'read':
-        if (about && wantsReceipt(about, models)) await tellOfLetter(ports, letter, 'read');
+        if (about && wantsReceipt(about, models)) await notifySender(ports, letter, 'read');
         return trace(ports, note, address);
       case 'ended':
         // Whoever sent it believes that it arrived: as with a bounce, nobody is asked whether he wants to know.
-        await tellOfLetter(ports, letter, 'ended');
+        await notifySender(ports, letter, 'ended');
         return trace(ports, note, address);
       case 'recalled':
         await answerRecall(ports, letter, note);
@@ -73,7 +79,7 @@ function trace(
 ): void {
   const spoolId = spoolIdIn(note.item.slice('m.'.length));
   if (spoolId === null) return;
-  const act = note.note === 'recalled' ? RECALL_NEWS[note.found] : note.note;
+  const act = note.note === 'recalled' ? RECALL_RESULTS[note.found] : note.note;
   journal.write({ atMs: note.atMs, event: 'mailbox', act, spoolId, recipient });
 }
 
@@ -89,7 +95,7 @@ async function mailCode(
 ): Promise<void> {
   const expiresAtMs = atMs + CODE_MINUTES * 60_000;
   if (nowMs() >= expiresAtMs) return;
-  const [domain = ''] = [...models.people.domains()].map((one) => one.domain).sort();
+  const [domain = ''] = [...models.people.domains()].map((item) => item.domain).sort();
   // A partner knows nobody else here; and every domain has a postmaster (RFC 5321 §4.5.1).
   const from = sender === '' ? `postmaster@${domain}` : sender;
   const t = noticeTexts(language);

@@ -28,7 +28,7 @@ export interface HandOverPorts extends AccountPorts {
 }
 
 /** False: the messenger has not taken it. True also where there is nothing to hand over. */
-export async function isHandedOver(
+export async function handOverPassword(
   ports: HandOverPorts,
   account: WebmailAccount,
   sender: string,
@@ -45,7 +45,7 @@ export async function isHandedOver(
     atMs: ports.nowMs(),
   };
   if (ports.outbox.holds(meta.requestId)) return true;
-  const done = await handOver(
+  const result = await handOver(
     ports,
     messengerUrl,
     {
@@ -57,12 +57,12 @@ export async function isHandedOver(
     },
     ports.nowMs(),
   );
-  if (done.kind === 'failed') {
-    ports.log.warn({ detail: done.detail }, 'the messenger did not take a password');
+  if (result.kind === 'failed') {
+    ports.log.warn({ detail: result.detail }, 'the messenger did not take a password');
     return false;
   }
   const command = { type: 'RecordWebmailHandOver', password, at: meta.atMs } as const;
-  const end = await ports.outbox.record({ of: 'webmail-account', address, command, meta });
-  if (end === 'recorded') await catchUp(ports);
+  const outcome = await ports.outbox.record({ of: 'webmail-account', address, command, meta });
+  if (outcome === 'recorded') await catchUp(ports);
   return true;
 }

@@ -22,20 +22,20 @@ import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
-import { noticePieces, type WriteOwnMail } from '../notices/system-mail.ts';
+import { noticePieces, type WriteSystemMail } from '../notices/system-mail.ts';
 
 const KEYS_MAX = 20; // A person's own, and the authorities above it.
 
 interface Ports extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly write: WriteOwnMail;
+  readonly write: WriteSystemMail;
 }
 
 type MetaOf = (what: string) => CommandMeta;
 
 /** Rejects as the log does; the same `id` again records nothing. */
-export async function takeKey(
+export async function importUploadedKey(
   ports: Ports,
   account: WebmailAccount,
   id: string,
@@ -52,22 +52,22 @@ export async function takeKey(
       atMs: ports.nowMs(),
     });
     if (readKeyFile(octets).some(({ kind }) => kind === 'openpgp'))
-      await keepOpenPgp(ports, octets, address, metaOf);
-    else await keepCertificates(ports, octets, address, metaOf);
-    await tellOwner(ports, account, id, file.header.recipients);
+      await importOpenPgpKeys(ports, octets, address, metaOf);
+    else await importCertificates(ports, octets, address, metaOf);
+    await notifyOwner(ports, account, id, file.header.recipients);
   });
 }
 
 /** In her own mailbox: whoever had her password can have uploaded it. */
-async function tellOwner(
+async function notifyOwner(
   { models, write, node, nowMs }: Ports,
   { address, language }: WebmailAccount,
   id: string,
   known: readonly string[],
 ): Promise<void> {
-  const contact = known.find((one) => models.people.domainOf(one) !== null);
+  const contact = known.find((item) => models.people.domainOf(item) !== null);
   if (contact === undefined) return;
-  const spoken = partnerLanguageOf(models, { language }, contact);
+  const ownerLanguage = partnerLanguageOf(models, { language }, contact);
   await write({
     id: `webmail key ${id}`,
     spoolId: `${node}.0.webmail-key`,
@@ -78,15 +78,15 @@ async function tellOwner(
     pieces: noticePieces(nowMs, {
       from: contact,
       to: address,
-      ...ownKeyNotice(spoken, { address, contact }),
+      ...ownKeyNotice(ownerLanguage, { address, contact }),
     }),
   });
 }
 
 const namesOnly = (addresses: readonly string[], address: string): boolean =>
-  addresses.length > 0 && addresses.every((one) => addressKey(one) === addressKey(address));
+  addresses.length > 0 && addresses.every((item) => addressKey(item) === addressKey(address));
 
-async function keepCertificates(
+async function importCertificates(
   { models, ledger }: Ports,
   octets: Uint8Array,
   address: string,
@@ -94,33 +94,33 @@ async function keepCertificates(
 ): Promise<void> {
   const certificates = certificatesInFile(octets).slice(0, KEYS_MAX);
   const facts = certificates.map((certificate) => factsOfCertificate(certificate, null));
-  const isHers = (addresses: readonly string[]): boolean =>
-    addresses.some((one) => addressKey(one) === addressKey(address));
+  const hasAddress = (addresses: readonly string[]): boolean =>
+    addresses.some((item) => addressKey(item) === addressKey(address));
   // Authorities first, so that the leaf is never without its path.
-  for (const one of facts.toSorted(
+  for (const item of facts.toSorted(
     (a, b) => Number(b.usages.includes('ca')) - Number(a.usages.includes('ca')),
   )) {
-    const isAuthority = one.usages.includes('ca');
-    if (!isAuthority && !isHers(one.addresses)) continue;
-    const stream = certificateStream(one.sha256);
-    const meta = metaOf(one.sha256);
-    const keyKnownFor = models.certificates.addressesOfKey(one.publicKeySha256);
+    const isAuthority = item.usages.includes('ca');
+    if (!isAuthority && !hasAddress(item.addresses)) continue;
+    const stream = certificateStream(item.sha256);
+    const meta = metaOf(item.sha256);
+    const keyKnownFor = models.certificates.addressesOfKey(item.publicKeySha256);
     const command = {
       type: 'ImportCertificate' as const,
-      ...one,
+      ...item,
       origin: 'signed-mail' as const,
       keyKnownFor,
       at: meta.atMs,
     };
-    const done = await execute(ledger, certificateDecider, stream, command, meta);
-    if (done.kind === 'refused' || isAuthority || !namesOnly(one.addresses, address)) continue;
-    if (done.state.status !== 'known' || done.state.trust !== 'by-path') continue;
+    const result = await execute(ledger, certificateDecider, stream, command, meta);
+    if (result.kind === 'refused' || isAuthority || !namesOnly(item.addresses, address)) continue;
+    if (result.state.status !== 'known' || result.state.trust !== 'by-path') continue;
     const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
-    await execute(ledger, certificateDecider, stream, trust, metaOf(`${one.sha256}|trust`));
+    await execute(ledger, certificateDecider, stream, trust, metaOf(`${item.sha256}|trust`));
   }
 }
 
-async function keepOpenPgp(
+async function importOpenPgpKeys(
   { models, ledger, nowMs }: Ports,
   octets: Uint8Array,
   address: string,
@@ -133,8 +133,8 @@ async function keepOpenPgp(
   const { keys } = await importPublicKeys(octets, { atMs: nowMs(), selfSignaturesOnly: true });
   for (const key of keys.slice(0, KEYS_MAX)) {
     const { fingerprint } = key;
-    const isHers = key.addresses.some((one) => addressKey(one) === addressKey(address));
-    if (!isHers || models.ownKeys.ofFingerprint(fingerprint) !== null) continue;
+    const hasAddress = key.addresses.some((item) => addressKey(item) === addressKey(address));
+    if (!hasAddress || models.ownKeys.ofFingerprint(fingerprint) !== null) continue;
     const stream = partnerKeyStream(fingerprint);
     const meta = metaOf(fingerprint);
     const command = {
@@ -145,8 +145,8 @@ async function keepOpenPgp(
       revoked: key.status === 'revoked',
       at: meta.atMs,
     };
-    const done = await execute(ledger, partnerKeyDecider, stream, command, meta);
-    if (done.kind === 'refused' || done.state.status !== 'untrusted') continue;
+    const result = await execute(ledger, partnerKeyDecider, stream, command, meta);
+    if (result.kind === 'refused' || result.state.status !== 'untrusted') continue;
     if (key.status !== 'valid' || !namesOnly(key.addresses, address)) continue;
     const trust = { type: 'TrustPartnerKey', at: meta.atMs } as const;
     await execute(ledger, partnerKeyDecider, stream, trust, metaOf(`${fingerprint}|trust`));

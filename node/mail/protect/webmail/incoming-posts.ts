@@ -6,35 +6,43 @@
  * domains only. A post that is taken is marked, and removed when its server has removed its own; one that cannot be read is put aside.
  */
 
-import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
-import { isWrittenBy, parseSubmissionName, type SubmissionHeader } from '#domain/partners/webmail/submission.ts';
-import { join } from 'node:path';
 import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
-import { noteSchema, type Note, type NoteHeader } from '#node/partners/webmail/protocol/notes.ts';
-import { openSealedFile, type OpenedFile } from '#node/storage/spool/sealed-file.ts';
-import { partnerEnvelope, partnerSpoolId, spoolPartnerMail } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
-import { poll } from '#node/platform/runtime/poll.ts';
+import { join } from 'node:path';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import {
+  isWrittenBy,
+  parseSubmissionName,
+  type SubmissionHeader,
+} from '#domain/partners/webmail/submission.ts';
+import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
+import {
+  partnerEnvelope,
+  partnerSpoolId,
+  spoolPartnerMail,
+} from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
+import { type Note, type NoteHeader, noteSchema } from '#node/partners/webmail/protocol/notes.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
-import { takeKey } from './import-uploaded-key.ts';
-import { type KeysPort } from '#node/pki/keys/port.ts';
-import { type Layout } from '#node/platform/config/layout.ts';
-import { type LedgerPort } from '#node/storage/ledger/port.ts';
-import { type ObeyNote } from './apply-notification.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
-import { type SecondCopy } from '#node/cluster/shadow/second-copy.ts';
-import { type SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import { type WriteOwnMail } from '#node/mail/protect/notices/system-mail.ts';
+import type { NoteHandler } from './apply-notification.ts';
+import { importUploadedKey } from './import-uploaded-key.ts';
 
 /** Name of the listener that answers come from, for rules and the trace. */
 const WEBMAIL_LISTENER = 'webmail';
 
-const TURN_MS = 500;
+const POLL_MS = 500;
 const UNKNOWN_MS = 86_400_000; // A gateway that is cut off from the log knows nothing of an account that another one has opened.
 /** Of the `keys` process, the disk, or the gateways that take a second copy. */
-const PASSING = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
+const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
 /** Notes that are obeyed without the log: a code to sign in with is of no use when the log is back. */
 const WITHOUT_LOG: ReadonlySet<Note['note']> = new Set(['code', 'waiting', 'ending', 'answered']);
 const NOTE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
@@ -44,56 +52,56 @@ export interface PostPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'm
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly spool: SpoolWriter;
   readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'naming'>;
-  readonly obey: ObeyNote;
-  readonly write: WriteOwnMail;
+  readonly obey: NoteHandler;
+  readonly write: WriteSystemMail;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
 /** Gives the function that stops it. */
-export function takePosts(ports: PostPorts): () => Promise<void> {
+export function startPostImport(ports: PostPorts): () => Promise<void> {
   const folder = ports.layout.webmailPosts;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let lastFault = '';
 
   /** What was seen to need the log while that takes no changes. */
-  const forLog = new Set<string>();
+  const needLog = new Set<string>();
 
-  async function turn(stopped: AbortSignal): Promise<void> {
+  async function importAll(stopped: AbortSignal): Promise<void> {
     let isUnavailable = false;
     for (const name of readdirSync(folder).sort()) {
       if (stopped.aborted) return;
       const written = parseSubmissionName(name.replace(/\.sgf$/, ''));
-      if ((!written && !NOTE.test(name)) || (isUnavailable && forLog.has(name))) continue;
+      if ((!written && !NOTE.test(name)) || (isUnavailable && needLog.has(name))) continue;
       const path = join(folder, name);
       let end = 'taken';
       try {
-        if (written?.kind === 'a') await takeAnswer(ports, written, path);
-        else if (!written) await takeNote(ports, path, isUnavailable);
-        else if (isUnavailable) throw new LogIsAway();
-        else await takeKey(ports, accountOf(ports, written.mailbox, path), written.id, path);
+        if (written?.kind === 'a') await importReply(ports, written, path);
+        else if (!written) await importNote(ports, path, isUnavailable);
+        else if (isUnavailable) throw new LogUnavailable();
+        else await importUploadedKey(ports, accountOf(ports, written.mailbox, path), written.id, path);
       } catch (error) {
         const { code = '', message, syscall } = error as NodeJS.ErrnoException;
         if (code === 'too-early') continue;
         // Nothing is wrong with the post: it is tried again.
-        if (isLogUnavailable(error) || PASSING.has(code) || syscall !== undefined) {
+        if (isLogUnavailable(error) || TRANSIENT_CODES.has(code) || syscall !== undefined) {
           if (message !== lastFault) ports.log.warn({ name, error: message }, 'what came from webmail waits');
           lastFault = message;
           if (isLogUnavailable(error)) {
             isUnavailable = true;
-            forLog.add(name);
+            needLog.add(name);
           } else if (syscall === undefined) return;
           continue; // Perhaps it is this file alone; and answers need no log.
         }
         ports.log.error({ name, error: message }, 'what came from webmail cannot be taken');
         end = 'refused';
       }
-      forLog.delete(name);
+      needLog.delete(name);
       renameSync(path, `${path}.${end}`);
       syncFolder(folder);
     }
   }
 
-  return poll(TURN_MS, turn, (error) => ports.log.error({ error: error.message }, 'posts of webmail'));
+  return poll(POLL_MS, importAll, (error) => ports.log.error({ error: error.message }, 'posts of webmail'));
 }
 
 /** Throws for a mailbox that no account has; `too-early` as long as another gateway may have opened it just now. */
@@ -104,20 +112,20 @@ function accountOf({ models, nowMs }: PostPorts, mailbox: string, path: string):
   throw Object.assign(new Error('it is of no mailbox that is known'), isYoung && { code: 'too-early' });
 }
 
-class LogIsAway extends Error {
+class LogUnavailable extends Error {
   readonly code = 'no-quorum';
   override readonly message = 'the log takes no changes';
 }
 
-async function takeNote(ports: PostPorts, path: string, isUnavailable: boolean): Promise<void> {
+async function importNote(ports: PostPorts, path: string, isUnavailable: boolean): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
   const note = noteSchema.parse(file.header.told);
-  if (isUnavailable && !WITHOUT_LOG.has(note.note)) throw new LogIsAway();
+  if (isUnavailable && !WITHOUT_LOG.has(note.note)) throw new LogUnavailable();
   await ports.obey(note, accountOf(ports, note.mailbox, path));
 }
 
-async function takeAnswer(
+async function importReply(
   ports: PostPorts,
   { id, mailbox }: { readonly id: string; readonly mailbox: string },
   path: string,
@@ -127,7 +135,7 @@ async function takeAnswer(
     const { address } = accountOf(ports, mailbox, path);
     const { header: written, octets } = file;
     if (!isWrittenBy(octets, address)) throw new Error('its author is not the owner of its mailbox');
-    const recipients = written.recipients.filter((one) => models.people.domainOf(one) !== null);
+    const recipients = written.recipients.filter((item) => models.people.domainOf(item) !== null);
     if (recipients.length === 0) throw new Error('it is for nobody of ours');
     const spoolId = partnerSpoolId(ports.secondCopy, id);
     const header: SpoolHeader = {

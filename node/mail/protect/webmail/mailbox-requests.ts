@@ -11,25 +11,25 @@ import { recallItem } from '#node/partners/webmail-accounts/recall-message.ts';
 import { isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
-import type { MailboxAnswer, MailboxQuestion, TakeBackQuestion } from '../pipeline/contracts/requests.ts';
-import { type HandOverPorts, isHandedOver } from './hand-over-password.ts';
+import type { MailboxRequest, MailboxResponse, RecallRequest } from '../pipeline/contracts/requests.ts';
+import { type HandOverPorts, handOverPassword } from './hand-over-password.ts';
 import { announceAt } from './notify-recipient.ts';
 
 /** Finds the mailbox of a partner, or opens one. */
-export type AnswerMailbox = (question: MailboxQuestion) => Promise<MailboxAnswer>;
+export type MailboxHandler = (request: MailboxRequest) => Promise<MailboxResponse>;
 
-export function mailboxAnswers(ports: HandOverPorts): AnswerMailbox {
+export function mailboxHandler(ports: HandOverPorts): MailboxHandler {
   const { models } = ports;
-  return async (question) => {
-    const { spoolId, sender, recipient } = question;
+  return async (request) => {
+    const { spoolId, sender, recipient } = request;
     const senderLanguage = models.people.domainOf(sender)?.settings.language ?? 'en';
     const waits = (why: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
       ({ kind: 'waits', why, untilMs, senderLanguage }) as const;
     try {
-      const account = await accountFor(ports, question);
+      const account = await accountFor(ports, request);
       const { chosenAt, invitedUntil, password, handedOver } = account;
       if (invitedUntil !== null) return waits('registration', invitedUntil);
-      if (!(await isHandedOver(ports, account, sender))) return waits('messenger');
+      if (!(await handOverPassword(ports, account, sender))) return waits('messenger');
       const { webmail, pdf } = models;
       const partnerLanguage = partnerLanguageOf(models, account, sender);
       return {
@@ -59,7 +59,7 @@ export function mailboxAnswers(ports: HandOverPorts): AnswerMailbox {
 /** Opened where there is none. Rejects with the log's errors. */
 async function accountFor(
   ports: HandOverPorts,
-  { spoolId, sender, recipient, reset }: MailboxQuestion,
+  { spoolId, sender, recipient, reset }: MailboxRequest,
 ): Promise<WebmailAccount> {
   const { models, node, nowMs } = ports;
   const { policy } = models.pdf;
@@ -82,12 +82,12 @@ async function accountFor(
   const isOver = known.invitedUntil !== null && !policy.selfRegistration;
   if ((!reset && !isOver) || known.spoolId === spoolId) return known;
   const why = reset ? 'asked for by the sender' : 'partners do not register any more';
-  const asked = { by: 'sender', spoolId, sender, reopen: false } as const;
-  const done = await resetPassword(ports, recipient, policy, asked, metaOf(why));
+  const request = { by: 'sender', spoolId, sender, reopen: false } as const;
+  const result = await resetPassword(ports, recipient, policy, request, metaOf(why));
   await catchUp(ports);
   // Closed just now: asked again, another one is opened.
-  return done.kind === 'done'
-    ? done.account
+  return result.kind === 'done'
+    ? result.account
     : accountFor(ports, { spoolId, sender, recipient, reset: false });
 }
 
@@ -96,9 +96,9 @@ interface Ports extends Pick<ProtectContext, 'layout' | 'node' | 'models' | 'now
 }
 
 /** Takes back the letters that their sender has named; false when none is in a mailbox. Rejects as the log does: the answer waits then, as any mail. */
-export const letterTakeBack =
+export const recallHandler =
   (ports: Ports) =>
-  async ({ spoolId, sender, letters }: TakeBackQuestion): Promise<boolean> => {
+  async ({ spoolId, sender, letters }: RecallRequest): Promise<boolean> => {
     let isFound = false;
     for (const { item, mailbox } of letters) {
       const account = [...ports.models.webmail.accounts()].find(({ name }) => name.startsWith(mailbox));
@@ -109,8 +109,12 @@ export const letterTakeBack =
         reason: 'by an answer to the notice',
         atMs: ports.nowMs(),
       };
-      const end = await recallItem(ports, { item, recipient: account.address, sender, by: 'sender' }, meta);
-      isFound ||= end !== 'none';
+      const result = await recallItem(
+        ports,
+        { item, recipient: account.address, sender, by: 'sender' },
+        meta,
+      );
+      isFound ||= result !== 'none';
     }
     return isFound;
   };

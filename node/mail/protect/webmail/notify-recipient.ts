@@ -3,20 +3,20 @@
  * several gateways one tells it; while the log takes no changes it is told all the same: rather twice than never.
  */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import {
+  mailboxNotificationsDecider,
+  mailboxNotificationsStream,
+} from '#domain/partners/webmail/mailbox-notifications.ts';
 import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import { noticePieces } from '../notices/system-mail.ts';
 import type { SenderPorts } from './notify-sender.ts';
-import {
-  mailboxNotificationsDecider,
-  mailboxNotificationsStream,
-} from '#domain/partners/webmail/mailbox-notifications.ts';
-import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 
-type News = Extract<Note, { note: 'waiting' | 'ending' }>;
+type Reminder = Extract<Note, { note: 'waiting' | 'ending' }>;
 
 const ENDING_EVERY_MS = 86_400_000; // Two servers may say it about different letters.
 
@@ -40,14 +40,14 @@ export async function announceAt(
   };
   const command = { type: 'TellPartner', what: 'letters', item: spoolId, node, everyMs, at } as const;
   try {
-    const done = await execute(
+    const result = await execute(
       ledger,
       mailboxNotificationsDecider,
       mailboxNotificationsStream(address),
       command,
       meta,
     );
-    const last = done.kind === 'done' ? done.state.letters : undefined;
+    const last = result.kind === 'done' ? result.state.letters : undefined;
     return !last || last.item === spoolId ? null : last.at + everyMs;
   } catch (error) {
     if (!isLogReadOnly(error)) throw error;
@@ -60,16 +60,16 @@ class TooEarly extends Error {
   readonly code = 'too-early';
 }
 
-export async function tellPartner(
+export async function notifyRecipient(
   ports: SenderPorts,
-  note: News,
+  note: Reminder,
   account: WebmailAccount,
   about: MessageMetadata | null,
 ): Promise<void> {
   const { models, write, nowMs } = ports;
   const { policy } = models.webmail;
   if (about === null || policy.url === null || account.status !== 'open') return;
-  if (!(await isMine(ports, note, account))) return;
+  if (!(await claimNotification(ports, note, account))) return;
   const { address } = account;
   const { sender } = about;
   const language = partnerLanguageOf(models, account, sender);
@@ -91,7 +91,11 @@ export async function tellPartner(
 }
 
 /** Whether this gateway tells it. */
-async function isMine(ports: SenderPorts, note: News, { address }: WebmailAccount): Promise<boolean> {
+async function claimNotification(
+  ports: SenderPorts,
+  note: Reminder,
+  { address }: WebmailAccount,
+): Promise<boolean> {
   const { ledger, models, node, nowMs } = ports;
   const at = nowMs();
   const isEnding = note.note === 'ending';
@@ -105,14 +109,14 @@ async function isMine(ports: SenderPorts, note: News, { address }: WebmailAccoun
   };
   const command = { type: 'TellPartner', what, item: note.item, node, everyMs, at } as const;
   try {
-    const done = await execute(
+    const result = await execute(
       ledger,
       mailboxNotificationsDecider,
       mailboxNotificationsStream(address),
       command,
       meta,
     );
-    const last = done.kind === 'done' ? done.state[what] : undefined;
+    const last = result.kind === 'done' ? result.state[what] : undefined;
     if (!last || last.item === note.item) return last?.node === node;
     // She was told after it had come.
     if (isEnding || last.at >= note.cameAtMs) return false;

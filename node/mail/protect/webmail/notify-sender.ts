@@ -20,21 +20,21 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ProtectContext } from '../context/context.ts';
-import { noticePieces, type WriteOwnMail } from '../notices/system-mail.ts';
+import { noticePieces, type WriteSystemMail } from '../notices/system-mail.ts';
 
 export interface SenderPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'nowMs'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly models: Pick<ReadModels, 'people' | 'webmail'>;
-  readonly write: WriteOwnMail;
+  readonly write: WriteSystemMail;
 }
 
 type Recalled = Extract<Note, { note: 'recalled' }>;
 
 /** What a server has answered to a recall, for its sender and for the trace. */
-export const RECALL_NEWS = { unread: 'taken-back', read: 'was-read', gone: 'was-gone' } as const;
+export const RECALL_RESULTS = { unread: 'taken-back', read: 'was-read', gone: 'was-gone' } as const;
 
 /** `about`: null where the servers do not know it. */
-export interface LetterOf {
+export interface WebmailMessage {
   readonly item: string;
   readonly recipient: string;
   readonly atMs: number;
@@ -45,32 +45,32 @@ export interface LetterOf {
 export const wantsReceipt = (about: MessageMetadata, { webmail }: Pick<ReadModels, 'webmail'>): boolean =>
   about.receipt === 'asked' || (about.receipt === 'by-policy' && webmail.policy.readReceipts);
 
-export async function tellOfLetter(
+export async function notifySender(
   ports: SenderPorts,
-  letter: LetterOf,
+  letter: WebmailMessage,
   what: SenderNotification,
 ): Promise<void> {
   const { node, nowMs } = ports;
   if (letter.about === null) return;
   const state = await change(ports, letter, { type: 'TellOfLetter', what, node, at: nowMs() });
-  if (state.notifiedBy[what] === node) await tell(ports, letter, letter.about.sender, what);
+  if (state.notifiedBy[what] === node) await notify(ports, letter, letter.about.sender, what);
 }
 
 export async function answerRecall(
   ports: SenderPorts,
-  letter: LetterOf,
+  letter: WebmailMessage,
   { server, found }: Recalled,
 ): Promise<void> {
   const { node, nowMs } = ports;
   const command = { type: 'AnswerForLetter', server, found, node, at: nowMs() } as const;
   const { recall } = await change(ports, letter, command);
   if (recall && recall.end !== null && recall.node === node)
-    await tell(ports, letter, recall.sender, RECALL_NEWS[recall.end]);
+    await notify(ports, letter, recall.sender, RECALL_RESULTS[recall.end]);
 }
 
 async function change(
   ports: SenderPorts,
-  { item }: LetterOf,
+  { item }: WebmailMessage,
   command: MessageStatusCommand,
 ): Promise<MessageStatus> {
   const { ledger, node } = ports;
@@ -81,13 +81,13 @@ async function change(
     reason: 'in webmail',
     atMs: command.at,
   };
-  const done = await execute(ledger, messageStatusDecider, messageStatusStream(item), command, meta);
-  return done.kind === 'done' ? done.state : messageStatusDecider.zero;
+  const result = await execute(ledger, messageStatusDecider, messageStatusStream(item), command, meta);
+  return result.kind === 'done' ? result.state : messageStatusDecider.zero;
 }
 
-async function tell(
+async function notify(
   { models, write, hostname, node, nowMs }: SenderPorts,
-  { item, recipient, atMs, about }: LetterOf,
+  { item, recipient, atMs, about }: WebmailMessage,
   to: string,
   news: ReceiptKind,
 ): Promise<void> {

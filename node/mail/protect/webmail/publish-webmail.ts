@@ -44,7 +44,7 @@ export function webmailServersJob({ layout, models, keys, pdfKeys }: Ports): Job
     const settings = sharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey);
     const file: WebmailFile = {
       v: 1,
-      servers: await Promise.all(servers.map((server) => wayOf(server, keys))),
+      servers: await Promise.all(servers.map((server) => routeOf(server, keys))),
       settings,
     };
     const state = `${keysNow}${JSON.stringify(file)}`;
@@ -86,7 +86,7 @@ function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8
   };
 }
 
-async function wayOf(
+async function routeOf(
   { name, host, port, fingerprint, secret, certificate, key }: NamedWebmailServer,
   keys: Pick<KeysPort, 'openToken'>,
 ): Promise<WebmailRoute> {

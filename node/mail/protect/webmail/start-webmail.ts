@@ -1,7 +1,7 @@
 /** What `protect` does for webmail: it tells `send` the servers, and takes what comes from them. */
 
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
-import { type FinishOwnMail, ownMails } from '#node/mail/protect/notices/system-mail.ts';
+import { type FinishSystemMail, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
 import { partnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -11,24 +11,24 @@ import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { noteObeyer } from './apply-notification.ts';
-import { takePosts } from './incoming-posts.ts';
+import { noteHandler } from './apply-notification.ts';
+import { startPostImport } from './incoming-posts.ts';
 import { webmailServersJob } from './publish-webmail.ts';
 
-export interface WebmailNeeds {
+export interface WebmailDeps {
   readonly models: ReadModels;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;
   readonly journal: Journal;
   /** The last step of the gateway's own mails. */
-  readonly finish: FinishOwnMail;
+  readonly finish: FinishSystemMail;
   readonly nowMs: () => number;
 }
 
 export async function startWebmail(
   context: ProcessContext,
-  { models, ledger, keys, pdfKeys, journal, finish, nowMs }: WebmailNeeds,
+  { models, ledger, keys, pdfKeys, journal, finish, nowMs }: WebmailDeps,
 ): Promise<RunningProcess> {
   const { settings, layout, log } = context;
   const publishing = startJobs(log, [webmailServersJob({ layout, models, keys, pdfKeys })]);
@@ -38,13 +38,13 @@ export async function startWebmail(
   });
   const { node, hostname } = settings;
   const copies = secondCopy(layout, node, log);
-  const write = ownMails({ layout, hostname, nowMs, finish });
-  const obey = noteObeyer({ ledger, journal, keys, models, write, hostname, node, nowMs });
-  const stopTaking = takePosts({
+  const write = systemMailWriter({ layout, hostname, nowMs, finish });
+  const obey = noteHandler({ ledger, journal, keys, models, write, hostname, node, nowMs });
+  const stopImport = startPostImport({
     ...{ layout, models, keys, ledger, spool, obey, write, node, hostname, nowMs, log },
     secondCopy: copies,
   });
   const shutdown = new ShutdownStack();
-  for (const resource of [copies, spool, stopTaking, publishing]) shutdown.add(resource);
+  for (const resource of [copies, spool, stopImport, publishing]) shutdown.add(resource);
   return shutdown;
 }

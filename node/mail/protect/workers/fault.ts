@@ -13,15 +13,15 @@ const NO_TIME_STAMP = 'no-time-stamp-yet';
 const PERSON_UNKNOWN = 'person-unknown-yet';
 
 /** While a new version is put in the place of this one, parts of the program that are read late are not there. */
-const PROGRAM_AWAY: readonly string[] = ['MODULE_NOT_FOUND', 'ERR_MODULE_NOT_FOUND'];
+const CODE_MISSING: readonly string[] = ['MODULE_NOT_FOUND', 'ERR_MODULE_NOT_FOUND'];
 
-export const isProgramAway = (error: Error & { readonly code?: string }): boolean =>
-  PROGRAM_AWAY.includes(error.code ?? '');
+export const isCodeMissing = (error: Error & { readonly code?: string }): boolean =>
+  CODE_MISSING.includes(error.code ?? '');
 
 /** Errors of other processes and of the disk: the mail is not to blame, however long it takes. */
-const ELSEWHERE: ReadonlySet<string> = new Set([
+const TRANSIENT: ReadonlySet<string> = new Set([
   ...READ_ONLY_CODES,
-  ...PROGRAM_AWAY,
+  ...CODE_MISSING,
   'no-such-method', // Another process is still of the version before, until it is started again.
   ...['disconnected', 'unavailable', 'unresolved', 'queue-full', 'queue-broken'],
   ...[NO_TIME_STAMP, PERSON_UNKNOWN, LOOKUP_PENDING],
@@ -29,10 +29,10 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
 ]);
 
 /** A process that is stopping, or a mail that it stumbles over: only trying again a few times can tell. */
-const DOUBTFUL = new Set(['internal', 'LEVEL_DATABASE_NOT_OPEN']);
+const UNCERTAIN = new Set(['internal', 'LEVEL_DATABASE_NOT_OPEN']);
 
 /** With these the message says it all. */
-const WRITTEN_FOR_OPERATORS: ReadonlySet<string> = new Set([
+const SELF_EXPLANATORY: ReadonlySet<string> = new Set([
   NO_TIME_STAMP,
   PERSON_UNKNOWN,
   LOOKUP_PENDING,
@@ -42,12 +42,12 @@ const WRITTEN_FOR_OPERATORS: ReadonlySet<string> = new Set([
 export type Fault = 'elsewhere' | 'doubtful' | 'mail';
 
 export function faultOf(code: string | undefined): Fault {
-  if (ELSEWHERE.has(code ?? '')) return 'elsewhere';
-  return DOUBTFUL.has(code ?? '') ? 'doubtful' : 'mail';
+  if (TRANSIENT.has(code ?? '')) return 'elsewhere';
+  return UNCERTAIN.has(code ?? '') ? 'doubtful' : 'mail';
 }
 
 /** What the mail waits for may be lost: a person has to be able to look at it, and to return or delete it. */
-export const mayBeForEver = ({ message, code }: Error & { readonly code?: string }): boolean =>
+export const mayBePermanent = ({ message, code }: Error & { readonly code?: string }): boolean =>
   code === 'unavailable' && message.endsWith(IN_NO_TOKEN);
 
 /** Why a mail waits, for operators; the same words for all mails that wait for the same. */
@@ -56,5 +56,5 @@ export function waitReason({ name, message, code }: Error & { readonly code?: st
   if (READ_ONLY_CODES.includes(code ?? '')) {
     return `something has to be recorded first, such as its sender's key, and the log takes no changes now (${code})`;
   }
-  return WRITTEN_FOR_OPERATORS.has(code ?? '') ? message : `${name}: ${message}`;
+  return SELF_EXPLANATORY.has(code ?? '') ? message : `${name}: ${message}`;
 }

@@ -2,7 +2,7 @@
 import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
-import { faultOf, mayBeForEver, waitReason } from './fault.ts';
+import { faultOf, mayBePermanent, waitReason } from './fault.ts';
 import type { FromWorker, ToWorker } from './worker-pool.ts';
 
 export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknown>): void {
@@ -10,13 +10,13 @@ export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknow
   if (!port) throw new Error('jobs are served in a worker thread');
   const post = batchPerTick<FromWorker>((messages) => port.postMessage(messages));
 
-  let nextAsk = 1;
-  const asked = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  const ask: Ask = (question, params) =>
+  let nextRequestId = 1;
+  const pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
+  const ask: Ask = (request, params) =>
     new Promise((resolve, reject) => {
-      const id = nextAsk++;
-      asked.set(id, { resolve: resolve as (value: unknown) => void, reject });
-      post({ ask: id, question, params });
+      const id = nextRequestId++;
+      pending.set(id, { resolve: resolve as (value: unknown) => void, reject });
+      post({ ask: id, question: request, params });
     });
   const run = begin(ask);
 
@@ -38,14 +38,14 @@ export function serveJobs<Job>(begin: (ask: Ask) => (job: Job) => Promise<unknow
               later: message.job,
               reason,
               doubtful: fault === 'doubtful',
-              forEver: mayBeForEver(error),
+              forEver: mayBePermanent(error),
             });
         },
       );
       return;
     }
-    const waiting = asked.get(message.answer);
-    asked.delete(message.answer);
+    const waiting = pending.get(message.answer);
+    pending.delete(message.answer);
     if (message.error === undefined) waiting?.resolve(message.value);
     else waiting?.reject(Object.assign(new Error(message.error.text), { code: message.error.code }));
   }

@@ -7,12 +7,12 @@
  */
 import { Worker } from 'node:worker_threads';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
-import { isProgramAway } from './fault.ts';
+import { isCodeMissing } from './fault.ts';
 
 const SMALL_PER_LARGE = 4;
 /** A worker full of ordinary mails is through with each in a fraction of it. */
 const QUICK_MS_MAX = 1000;
-const LATELY_MS = 200;
+const RECENT_MS = 200;
 
 const NEVER_MS = Number.NEGATIVE_INFINITY;
 
@@ -29,10 +29,10 @@ export interface PoolOptions<J> {
   /** Told when a job enters a worker; the result is called when it has left it. Neither throws. */
   readonly onEnter?: (job: J) => () => void;
   /** Answers what a mail asks of the main thread (facts at a log position). */
-  readonly answer: (question: string, params: unknown) => Promise<unknown>;
+  readonly answer: (request: string, params: unknown) => Promise<unknown>;
 }
 
-export type JobEnd<R> =
+export type JobResult<R> =
   | { readonly kind: 'done'; readonly report: R }
   /** What it needs is not there now (keys, ledger, disk): nobody's fault, to be tried again. */
   | {
@@ -46,7 +46,7 @@ export type JobEnd<R> =
   | { readonly kind: 'crashed'; readonly reason: string };
 
 export interface WorkerPool<J, R> {
-  run(job: J, mode: 'together' | 'alone'): Promise<JobEnd<R>>;
+  run(job: J, mode: 'together' | 'alone'): Promise<JobResult<R>>;
   /** Mails under way. */
   readonly busy: number;
   /** Begins no more: what waits for a place ends as `later`, what is in a worker goes on. */
@@ -70,7 +70,7 @@ export type ToWorker =
 interface Slot extends WorkerLoad {
   readonly worker: Worker;
   readonly post: (message: ToWorker) => void;
-  readonly jobs: Map<number, (end: JobEnd<never>) => void>;
+  readonly jobs: Map<number, (end: JobResult<never>) => void>;
   readonly alone: boolean;
   isKilled: boolean;
 }
@@ -101,18 +101,18 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
       isKilled: false,
     };
     all.add(slot);
-    let end: JobEnd<never> = { kind: 'crashed', reason: 'worker ended' };
+    let end: JobResult<never> = { kind: 'crashed', reason: 'worker ended' };
     worker.on('message', (messages: FromWorker[]) => {
       for (const message of messages) receive(slot, message);
     });
     worker.on('error', (error) => {
       const reason = error.message;
-      end = isProgramAway(error) ? { kind: 'later', reason, doubtful: false } : { kind: 'crashed', reason };
+      end = isCodeMissing(error) ? { kind: 'later', reason, doubtful: false } : { kind: 'crashed', reason };
     });
     worker.on('exit', () => {
       all.delete(slot);
       retire(slot);
-      for (const tell of [...slot.jobs.values()]) tell(end);
+      for (const finish of [...slot.jobs.values()]) finish(end);
     });
     return slot;
   }
@@ -140,7 +140,11 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
   }
 
   function freeSlot(isSmall: boolean): Slot | null {
-    const at = choosePlace(shared, { isSmall, perWorkerMax: options.perWorkerMax, nowMs: performance.now() });
+    const at = chooseWorker(shared, {
+      isSmall,
+      perWorkerMax: options.perWorkerMax,
+      nowMs: performance.now(),
+    });
     if (at === null) return null;
     const slot = shared[at] ?? open(false);
     shared[at] = slot;
@@ -181,7 +185,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
     if (at >= 0) shared[at] = null;
   }
 
-  function runIn(slot: Slot, job: J): Promise<JobEnd<R>> {
+  function runIn(slot: Slot, job: J): Promise<JobResult<R>> {
     const id = nextJob++;
     const enteredMs = performance.now();
     return new Promise((resolve) => {
@@ -195,25 +199,25 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
         slot.jobs.delete(id);
         const nowMs = performance.now();
         slot.quickAtMs = end.kind === 'done' && nowMs - enteredMs <= QUICK_MS_MAX ? nowMs : NEVER_MS;
-        resolve(end as JobEnd<R>);
+        resolve(end as JobResult<R>);
       });
       slot.post({ job: id, input: job });
     });
   }
 
-  async function run(job: J, mode: 'together' | 'alone'): Promise<JobEnd<R>> {
+  async function run(job: J, mode: 'together' | 'alone'): Promise<JobResult<R>> {
     const isSmall = options.isSmall?.(job) ?? false;
     const slot = await place(job, mode, isSmall);
     if (!slot || stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
     busy += 1;
     const leave = options.onEnter?.(job);
-    const end = await runIn(slot, job);
+    const result = await runIn(slot, job);
     busy -= 1;
     leave?.();
     if (slot.alone) kill(slot);
     else slot[isSmall ? 'small' : 'large'] -= 1;
     admit();
-    return end;
+    return result;
   }
 
   return {
@@ -259,14 +263,14 @@ interface Wanted {
  * of a PDF is, and the time of a mail runs while it shares its worker.
  * Its number; null: all are full. Null among the `workers`: not started, which it is only when no other one is idle.
  */
-export function choosePlace(
+export function chooseWorker(
   workers: readonly (WorkerLoad | null)[],
   { isSmall, perWorkerMax, nowMs }: Wanted,
 ): number | null {
   let best: number | null = null;
   let least = perWorkerMax;
   for (const [at, worker] of workers.entries()) {
-    const isQuick = worker?.large === 0 && nowMs - worker.quickAtMs < LATELY_MS;
+    const isQuick = worker?.large === 0 && nowMs - worker.quickAtMs < RECENT_MS;
     const load = worker === null ? 0 : (worker.large + worker.small) / (isQuick ? SMALL_PER_LARGE : 1);
     if (worker !== null && (load === 0 || (isSmall && isQuick && load < perWorkerMax))) return at;
     if (load < least) [best, least] = [at, load];

@@ -12,23 +12,23 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const TELL_MS = 60_000; // Once a minute is often enough for a person.
-const LASTS_MS = 3_600_000;
+const REPORT_INTERVAL_MS = 60_000; // Once a minute is often enough for a person.
+const ALERT_MS = 3_600_000;
 
-const doubtSchema = z.object({ server: z.string(), problem: z.string(), atMs: z.number() });
-export type CloudDoubt = z.infer<typeof doubtSchema>;
+const unverifiedSchema = z.object({ server: z.string(), problem: z.string(), atMs: z.number() });
+export type UnverifiedConnection = z.infer<typeof unverifiedSchema>;
 
 const pathIn = ({ trace }: Pick<Layout, 'trace'>): string => join(trace, 'receive.cloud.json');
 
-export type TellDoubt = (server: string, problem: string, peer: string) => void;
+export type ReportUnverified = (server: string, problem: string, peer: string) => void;
 
-export function doubtTeller(layout: Pick<Layout, 'trace'>, log: Log): TellDoubt {
-  const toldMs = new Map<string, number>();
+export function unverifiedReporter(layout: Pick<Layout, 'trace'>, log: Log): ReportUnverified {
+  const reportedMs = new Map<string, number>();
   return (server, problem, peer) => {
     const nowMs = performance.now();
     const key = `${server} ${problem}`;
-    if (nowMs - (toldMs.get(key) ?? Number.NEGATIVE_INFINITY) < TELL_MS) return;
-    toldMs.set(key, nowMs);
+    if (nowMs - (reportedMs.get(key) ?? Number.NEGATIVE_INFINITY) < REPORT_INTERVAL_MS) return;
+    reportedMs.set(key, nowMs);
     log.warn({ server, peer, problem }, 'a connection from a cloud is not proven');
     try {
       replaceFile(pathIn(layout), JSON.stringify({ server, problem, atMs: Date.now() }));
@@ -39,10 +39,10 @@ export function doubtTeller(layout: Pick<Layout, 'trace'>, log: Log): TellDoubt 
 }
 
 /** Null: none in the last hour. */
-export function lastDoubt(layout: Pick<Layout, 'trace'>, nowMs: number): CloudDoubt | null {
+export function lastUnverified(layout: Pick<Layout, 'trace'>, nowMs: number): UnverifiedConnection | null {
   try {
-    const doubt = doubtSchema.parse(JSON.parse(readFileSync(pathIn(layout), 'utf8')));
-    return nowMs - doubt.atMs < LASTS_MS ? doubt : null;
+    const connection = unverifiedSchema.parse(JSON.parse(readFileSync(pathIn(layout), 'utf8')));
+    return nowMs - connection.atMs < ALERT_MS ? connection : null;
   } catch {
     return null; // There never was one.
   }

@@ -14,13 +14,13 @@ import { publishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 /** Rules and limits were checked when they were set: nothing here may refuse what an older version took. */
-const doorFile = z.object({
+const policyFileSchema = z.object({
   v: z.literal(1),
   rules: z.array(z.custom<ConnectionRule>((rule) => typeof rule === 'object' && rule !== null)),
   limits: z.custom<ReceiveLimits>((limits) => typeof limits === 'object' && limits !== null),
 });
 
-export interface ToldDoor {
+export interface PublishedPolicy {
   /** Null: there are no rules. */
   readonly ruleFor: FindRule | null;
   readonly limits: ReceiveLimits;
@@ -28,35 +28,35 @@ export interface ToldDoor {
   readonly settings: Settings;
 }
 
-export interface Door {
+export interface PolicySource {
   /** Another object after each change. */
-  current(): ToldDoor;
+  current(): PublishedPolicy;
   /** Rules are there and cannot be read: who may connect is not known. */
   isUnreadable(): boolean;
 }
 
-export function doorFrom(
+export function openPolicyFile(
   { receiveConnectionRules: receiveDoor }: Pick<Layout, 'receiveConnectionRules'>,
   settings: Settings,
   log: Log,
-): Door {
-  const without: ToldDoor = { ruleFor: null, limits: {}, settings };
-  const read = (text: string): ToldDoor => {
-    const { rules, limits } = doorFile.parse(JSON.parse(text));
+): PolicySource {
+  const without: PublishedPolicy = { ruleFor: null, limits: {}, settings };
+  const read = (text: string): PublishedPolicy => {
+    const { rules, limits } = policyFileSchema.parse(JSON.parse(text));
     const ruleFor = rules.length === 0 ? null : compileRules(rules, peersIn);
     const { dns: _, sessionLog: __, ...numbers } = limits;
     return { ruleFor, limits, settings: { ...settings, receive: { ...settings.receive, ...numbers } } };
   };
   let isUnreadable = false;
-  const told = publishedFile(
+  const published = publishedFile(
     receiveDoor,
     (text) => {
       isUnreadable = true; // Until it was read.
-      const door = read(text);
+      const policy = read(text);
       isUnreadable = false;
-      return door;
+      return policy;
     },
     log,
   );
-  return { current: () => told() ?? without, isUnreadable: () => isUnreadable && told() === null };
+  return { current: () => published() ?? without, isUnreadable: () => isUnreadable && published() === null };
 }

@@ -7,15 +7,15 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { ipv6Groups } from './client-address.ts';
 
-const REMEMBERED_MAX = 100_000; // Then the client that was silent for the longest time is forgotten.
+const CACHE_ENTRIES_MAX = 100_000; // Then the client that was silent for the longest time is forgotten.
 
 interface Allowance {
   readonly left: number;
   readonly atMs: number;
 }
 
-export class PeerRates {
-  readonly #allowances = boundedCache<Allowance>(REMEMBERED_MAX);
+export class RateLimiter {
+  readonly #allowances = boundedCache<Allowance>(CACHE_ENTRIES_MAX);
   readonly #nowMs: () => number;
 
   constructor(nowMs: () => number = () => performance.now()) {

@@ -25,9 +25,9 @@ export class SessionLog {
 
   command(line: Buffer): void {
     if (!this.#hasCommands) return;
-    const said = line.toString('utf8').slice(0, CHARS_MAX);
-    const shown = SHOWN.exec(said)?.[0] ?? '';
-    const command = shown === '' ? '(not shown)' : /^AUTH/i.test(shown) ? shown : said;
+    const text = line.toString('utf8').slice(0, CHARS_MAX);
+    const shown = SHOWN.exec(text)?.[0] ?? '';
+    const command = shown === '' ? '(not shown)' : /^AUTH/i.test(shown) ? shown : text;
     this.#log.info({ session: this.#session, command }, 'smtp');
   }
 
@@ -40,7 +40,7 @@ export class SessionLog {
   ended(facts: { readonly peerAddress: string; readonly listener: string; readonly helo: string }): void {
     const { peerAddress: peer, listener, helo } = facts;
     const seconds = Math.round((performance.now() - this.#startedMs) / 1000);
-    const told = { peer, listener, helo, mails: this.#mails, refused: this.#refused, seconds };
-    this.#log.info({ session: this.#session, ...told }, 'session ended');
+    const fields = { peer, listener, helo, mails: this.#mails, refused: this.#refused, seconds };
+    this.#log.info({ session: this.#session, ...fields }, 'session ended');
   }
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type MarkDevices, markDevices } from './device-activity.ts';
-import { type ToldDevices, toldDevices } from './device-registry.ts';
+import { type DeviceActivityLog, openDeviceActivity } from './device-activity.ts';
+import { type DeviceRegistry, openDeviceRegistry } from './device-registry.ts';
 import { type PasswordCheck, passwordCheck } from './password-check.ts';
 
 /** How many mails each device has brought within an hour: what the last full hour left, weighed, and this one's. */
@@ -31,20 +31,20 @@ class HourlyCount {
   }
 }
 
-export interface Inside {
-  readonly devices: ToldDevices;
+export interface DeviceAccess {
+  readonly devices: DeviceRegistry;
   readonly passwords: PasswordCheck;
   readonly mails: HourlyCount;
-  readonly marks: MarkDevices;
+  readonly marks: DeviceActivityLog;
 }
 
 /** Read by `web`. */
-export const deviceMarksPath = ({ trace }: Pick<Layout, 'trace'>): string =>
+export const deviceActivityPath = ({ trace }: Pick<Layout, 'trace'>): string =>
   join(trace, 'receive.devices.json');
 
-export function insideOf(layout: Layout, log: Log): Inside {
-  const devices = toldDevices(layout.receiveDevices, log);
-  const marks = markDevices(deviceMarksPath(layout), log);
+export function openDeviceAccess(layout: Layout, log: Log): DeviceAccess {
+  const devices = openDeviceRegistry(layout.receiveDevices, log);
+  const marks = openDeviceActivity(deviceActivityPath(layout), log);
   return { devices, marks, passwords: passwordCheck(devices, marks.lastPeer), mails: new HourlyCount() };
 }
 

@@ -26,9 +26,9 @@ const why = z.enum([
   'sender',
   'limit',
 ]);
-export type WhyRefused = z.infer<typeof why>;
+export type RejectionReason = z.infer<typeof why>;
 
-const deviceMarksSchema = z.object({
+const deviceActivitySchema = z.object({
   v: z.literal(1),
   devices: z.record(z.string(), z.object({ atMs: z.number(), peer: z.string(), by: z.string() })),
   /** The newest last; one for each peer and reason. */
@@ -43,27 +43,27 @@ const deviceMarksSchema = z.object({
     }),
   ),
 });
-export type DeviceMarks = z.infer<typeof deviceMarksSchema>;
+export type DeviceActivity = z.infer<typeof deviceActivitySchema>;
 
 /** Null: there are none, or the file was cut off. */
-export function marksIn(text: string | null): DeviceMarks | null {
+export function parseDeviceActivity(text: string | null): DeviceActivity | null {
   try {
-    return text === null ? null : deviceMarksSchema.parse(JSON.parse(text));
+    return text === null ? null : deviceActivitySchema.parse(JSON.parse(text));
   } catch {
     return null;
   }
 }
 
-export interface MarkDevices {
+export interface DeviceActivityLog {
   /** Where it was let in last; null: nowhere yet. */
   lastPeer(device: string): string | null;
-  brought(device: string, peer: string, by: string): void;
-  refused(refused: { peer: string; device: string | null; why: WhyRefused; detail: string }): void;
+  submitted(device: string, peer: string, by: string): void;
+  refused(refused: { peer: string; device: string | null; why: RejectionReason; detail: string }): void;
   close(): void;
 }
 
-export function markDevices(path: string, log: Log): MarkDevices {
-  const marks = marksIn(readTextIfExists(path)) ?? { v: 1, devices: {}, refused: [] };
+export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
+  const marks = parseDeviceActivity(readTextIfExists(path)) ?? { v: 1, devices: {}, refused: [] };
   let timer: NodeJS.Timeout | null = null;
   const write = (): void => {
     timer = null;
@@ -78,18 +78,18 @@ export function markDevices(path: string, log: Log): MarkDevices {
   };
   return {
     lastPeer: (device) => marks.devices[device]?.peer ?? null,
-    brought(device, peer, by) {
+    submitted(device, peer, by) {
       marks.devices[device] = { atMs: Date.now(), peer, by };
       changed();
     },
-    refused(one) {
+    refused(item) {
       const at = marks.refused.findIndex(({ peer, device, why: because }) => {
-        return peer === one.peer && device === one.device && because === one.why;
+        return peer === item.peer && device === item.device && because === item.why;
       });
       const [before] = at === -1 ? [] : marks.refused.splice(at, 1);
       // Once: a device that was not told of its new password tries for weeks.
-      if (!before) log.warn(one, 'device turned away');
-      marks.refused.push({ ...one, atMs: Date.now(), count: (before?.count ?? 0) + 1 });
+      if (!before) log.warn(item, 'device turned away');
+      marks.refused.push({ ...item, atMs: Date.now(), count: (before?.count ?? 0) + 1 });
       if (marks.refused.length > REFUSED_MAX) marks.refused.shift();
       changed();
     },
@@ -101,16 +101,16 @@ export function markDevices(path: string, log: Log): MarkDevices {
 }
 
 /** A handshake that failed on a listener for devices, as far as it tells what to do about the device. */
-export function tellTlsProblem(
+export function recordTlsFailure(
   error: Error & {
     readonly code?: string;
     readonly meta?: { readonly message?: string };
     readonly remoteAddress?: string;
   },
-  marks: MarkDevices,
+  marks: DeviceActivityLog,
 ): void {
-  const said = `${error.code ?? ''} ${error.meta?.message ?? ''} ${error.message}`;
-  const why = TOO_OLD.test(said) ? 'old-tls' : NO_TRUST.test(said) ? 'no-trust' : null;
+  const description = `${error.code ?? ''} ${error.meta?.message ?? ''} ${error.message}`;
+  const why = TOO_OLD.test(description) ? 'old-tls' : NO_TRUST.test(description) ? 'no-trust' : null;
   const peer = error.remoteAddress ?? (error.meta as { remoteAddress?: string } | undefined)?.remoteAddress;
   // What only breaks off is a port scan, or a device that was switched off.
   if (why !== null && peer) marks.refused({ peer, device: null, why, detail: '' });

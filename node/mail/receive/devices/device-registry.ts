@@ -35,7 +35,7 @@ const devicesFile = z.object({
 
 export type DevicesFile = z.infer<typeof devicesFile>;
 
-export interface ToldDevice {
+export interface RegisteredDevice {
   readonly name: string;
   readonly mayWriteAs: Matcher;
   readonly isAllowedFrom: PeerMatcher;
@@ -47,38 +47,38 @@ export interface ToldDevice {
 }
 
 /** The passwords that count now. */
-export const counting = ({ passwords }: ToldDevice): ScramVerifier[] =>
+export const validVerifiers = ({ passwords }: RegisteredDevice): ScramVerifier[] =>
   passwords.filter(({ untilMs }) => untilMs === null || Date.now() < untilMs).map(({ verifier }) => verifier);
 
-export interface ToldDevices {
+export interface DeviceRegistry {
   /** Null: there is none of this name now, or not from this peer. */
-  named(name: string, peer: string): ToldDevice | null;
+  named(name: string, peer: string): RegisteredDevice | null;
   /** For the operator: what keeps it away, if it is not its password. */
-  whyNot(name: string, peer: string): { device?: ToldDevice; why: 'elsewhere' | 'ended' | 'password' };
-  withCertificate(shown: ClientCertificate, peer: string): ToldDevice | null;
-  withAddress(peer: string): ToldDevice | null;
+  whyNot(name: string, peer: string): { device?: RegisteredDevice; why: 'elsewhere' | 'ended' | 'password' };
+  withCertificate(shown: ClientCertificate, peer: string): RegisteredDevice | null;
+  withAddress(peer: string): RegisteredDevice | null;
   /** Some device proves itself by a certificate. */
   wantCertificates(): boolean;
 }
 
-interface Told {
-  readonly devices: ReadonlyMap<string, ToldDevice>;
-  readonly withCertificates: readonly ToldDevice[];
-  readonly withAddresses: readonly ToldDevice[];
+interface Snapshot {
+  readonly devices: ReadonlyMap<string, RegisteredDevice>;
+  readonly withCertificates: readonly RegisteredDevice[];
+  readonly withAddresses: readonly RegisteredDevice[];
 }
 
-const NOBODY: Told = { devices: new Map(), withCertificates: [], withAddresses: [] };
+const NO_DEVICES: Snapshot = { devices: new Map(), withCertificates: [], withAddresses: [] };
 
-export function toldDevices(path: string, log: Log): ToldDevices {
+export function openDeviceRegistry(path: string, log: Log): DeviceRegistry {
   const file = publishedFile(path, read, log);
-  const current = (): Told => file() ?? NOBODY;
-  const hasEnded = ({ endsAtMs }: ToldDevice): boolean => endsAtMs !== null && Date.now() >= endsAtMs;
-  const isThere = (device: ToldDevice, peer: string): boolean =>
+  const current = (): Snapshot => file() ?? NO_DEVICES;
+  const hasEnded = ({ endsAtMs }: RegisteredDevice): boolean => endsAtMs !== null && Date.now() >= endsAtMs;
+  const isPresent = (device: RegisteredDevice, peer: string): boolean =>
     device.isAllowedFrom(peer) && !hasEnded(device);
   return {
     named(name, peer) {
       const device = current().devices.get(name.toLowerCase());
-      return device && isThere(device, peer) ? device : null;
+      return device && isPresent(device, peer) ? device : null;
     },
     whyNot(name, peer) {
       const device = current().devices.get(name.toLowerCase());
@@ -87,25 +87,26 @@ export function toldDevices(path: string, log: Log): ToldDevices {
       return { device, why: device.isAllowedFrom(peer) ? 'password' : 'elsewhere' };
     },
     withCertificate: (shown, peer) =>
-      current().withCertificates.find((device) => isThere(device, peer) && isProvenBy(device, shown)) ?? null,
-    withAddress: (peer) => current().withAddresses.find((device) => isThere(device, peer)) ?? null,
+      current().withCertificates.find((device) => isPresent(device, peer) && isProvenBy(device, shown)) ??
+      null,
+    withAddress: (peer) => current().withAddresses.find((device) => isPresent(device, peer)) ?? null,
     wantCertificates: () => current().withCertificates.length > 0,
   };
 }
 
 /** A fingerprint needs no authority; the end of a certificate counts all the same. */
-const isProvenBy = ({ certificates }: ToldDevice, shown: ClientCertificate): boolean =>
-  certificates.some((one) =>
-    one.by === 'fingerprint'
-      ? shown.isInTime && (one.sha256 === shown.sha256 || one.sha256 === shown.keySha256)
-      : one.authority === shown.authority && shown.names.includes(one.name),
+const isProvenBy = ({ certificates }: RegisteredDevice, shown: ClientCertificate): boolean =>
+  certificates.some((item) =>
+    item.by === 'fingerprint'
+      ? shown.isInTime && (item.sha256 === shown.sha256 || item.sha256 === shown.keySha256)
+      : item.authority === shown.authority && shown.names.includes(item.name),
   );
 
-function read(text: string): Told {
+function read(text: string): Snapshot {
   const { devices, authorities } = devicesFile.parse(JSON.parse(text));
   trustAuthorities(authorities);
   const all = devices.map(
-    ({ senders, peers, passwords, ...device }): ToldDevice => ({
+    ({ senders, peers, passwords, ...device }): RegisteredDevice => ({
       ...device,
       mayWriteAs: compilePatterns(senders, 'address'),
       // One that is none holds nobody, and stops no other device.

@@ -18,14 +18,14 @@ import {
 } from '#node/platform/auth/scram.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
-import { counting, type ToldDevice, type ToldDevices } from './device-registry.ts';
+import { type DeviceRegistry, type RegisteredDevice, validVerifiers } from './device-registry.ts';
 
 const RUNNING_MAX = 2; // Of the thread pool, where mails are synced to disk.
 const WAITING_MAX = 100; // Some 100 ms. A flood of guesses gets "later".
-const REMEMBERED_MAX = 5000;
+const CACHE_ENTRIES_MAX = 5000;
 
 /** `wait`: not looked at now. */
-export type Checked = ToldDevice | 'wrong' | 'wait';
+export type Checked = RegisteredDevice | 'wrong' | 'wait';
 
 /** What SCRAM tells a client before it knows anything of it. */
 export interface Salted {
@@ -42,14 +42,14 @@ export interface PasswordCheck {
 
 /** `usualPeer`: where a device was let in last, also before this process began. */
 export function passwordCheck(
-  devices: ToldDevices,
+  devices: DeviceRegistry,
   usualPeer: (device: string) => string | null,
 ): PasswordCheck {
   const guard = createLockout();
   const secret = randomBytes(32);
   /** Digests of what was right: device, network, password. Without a password: something was, there. */
-  const right = boundedCache<true>(REMEMBERED_MAX);
-  const underWay = new Map<string, Promise<Checked>>();
+  const right = boundedCache<true>(CACHE_ENTRIES_MAX);
+  const inFlight = new Map<string, Promise<Checked>>();
   const limit = concurrencyLimit(RUNNING_MAX);
   /** Hashes that are running or waiting. */
   let pending = 0;
@@ -64,32 +64,32 @@ export function passwordCheck(
     const usual = usualPeer(name.toLowerCase());
     return [place, usual !== null && networkOf(usual) === networkOf(peer) ? place : peer];
   };
-  const digestOf = (device: ToldDevice, peer: string, password: string): string => {
+  const digestOf = (device: RegisteredDevice, peer: string, password: string): string => {
     // With the verifiers: a password that was changed is forgotten.
-    const keys = counting(device).map(({ storedKey }) => storedKey.toString('hex'));
+    const keys = validVerifiers(device).map(({ storedKey }) => storedKey.toString('hex'));
     return hmac(secret, [placeOf(device.name, peer), ...keys, password].join('\n')).toString('hex');
   };
 
-  function succeeded(device: ToldDevice, peer: string, password: string): ToldDevice {
+  function succeeded(device: RegisteredDevice, peer: string, password: string): RegisteredDevice {
     guard.succeeded(...guarded(device.name, peer));
-    for (const one of [password, '']) right.set(digestOf(device, peer, one), true);
+    for (const item of [password, '']) right.set(digestOf(device, peer, item), true);
     return device;
   }
 
   async function tried(
-    device: ToldDevice | null,
+    device: RegisteredDevice | null,
     verifiers: readonly ScramVerifier[],
     password: string,
     peer: string,
   ): Promise<Checked> {
-    for (const verifier of verifiers.length > 0 ? verifiers : [NOBODYS]) {
-      if ((await inTurn(() => passwordMatches(password, verifier))) && device)
+    for (const verifier of verifiers.length > 0 ? verifiers : [DUMMY_VERIFIER]) {
+      if ((await whenFree(() => passwordMatches(password, verifier))) && device)
         return succeeded(device, peer, password);
     }
     return 'wrong';
   }
 
-  function inTurn<T>(run: () => Promise<T>): Promise<T> {
+  function whenFree<T>(run: () => Promise<T>): Promise<T> {
     pending += 1;
     return limit(run).finally(() => {
       pending -= 1;
@@ -99,28 +99,28 @@ export function passwordCheck(
   return {
     async byPassword(name, password, peer) {
       const device = devices.named(name, peer);
-      const verifiers = device ? counting(device) : [];
+      const verifiers = device ? validVerifiers(device) : [];
       const digest = device && digestOf(device, peer, password);
       if (digest && right.has(digest)) return device;
       // An application that opens ten connections at once has tried once.
-      const same = digest && underWay.get(digest);
+      const same = digest && inFlight.get(digest);
       if (same) return same;
       if (pending >= RUNNING_MAX + WAITING_MAX || guard.attempt(...guarded(name, peer), Date.now()) > 0)
         return 'wait';
       const checking = tried(device, verifiers, password, peer);
-      if (digest) underWay.set(digest, checking);
-      return checking.finally(() => digest && underWay.delete(digest));
+      if (digest) inFlight.set(digest, checking);
+      return checking.finally(() => digest && inFlight.delete(digest));
     },
     saltFor(name, peer) {
       const device = devices.named(name, peer);
-      const [verifier] = device ? counting(device) : [];
+      const [verifier] = device ? validVerifiers(device) : [];
       // An unknown name has a salt as well, and always the same.
       const salt = hmac(secret, name.toLowerCase()).subarray(0, SALT_BYTES);
       return verifier ?? { salt, rounds: ROUNDS };
     },
     byProof(name, peer, fits) {
       const device = devices.named(name, peer);
-      const isRight = device !== null && counting(device).some(fits);
+      const isRight = device !== null && validVerifiers(device).some(fits);
       if (isRight && right.has(digestOf(device, peer, ''))) return device;
       if (guard.attempt(...guarded(name, peer), Date.now()) > 0) return 'wait';
       return isRight ? succeeded(device, peer, '') : 'wrong';
@@ -129,7 +129,7 @@ export function passwordCheck(
 }
 
 /** Nothing fits it; it costs as much as another one. */
-const NOBODYS: ScramVerifier = {
+const DUMMY_VERIFIER: ScramVerifier = {
   rounds: ROUNDS,
   salt: randomBytes(SALT_BYTES),
   storedKey: sha256(randomBytes(32)),

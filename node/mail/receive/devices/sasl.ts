@@ -11,13 +11,13 @@ import type { Checked, PasswordCheck } from './password-check.ts';
 export const MECHANISMS = ['PLAIN', 'LOGIN', 'SCRAM-SHA-256'] as const;
 export type Mechanism = (typeof MECHANISMS)[number];
 
-export type Turn =
+export type SaslStep =
   | { readonly challenge: string }
   | { readonly name: string; readonly checked: Checked }
   | 'malformed';
 
 /** `said`: what the client answered; null where it has said nothing yet. */
-export type Exchange = (said: Buffer | null) => Turn | Promise<Turn>;
+export type Exchange = (response: Buffer | null) => SaslStep | Promise<SaslStep>;
 
 export function exchangeOf(mechanism: Mechanism, check: PasswordCheck, peer: string): Exchange {
   if (mechanism === 'PLAIN') return plain(check, peer);
@@ -26,25 +26,25 @@ export function exchangeOf(mechanism: Mechanism, check: PasswordCheck, peer: str
 
 const plain =
   (check: PasswordCheck, peer: string): Exchange =>
-  async (said) => {
-    if (said === null) return { challenge: '' };
-    const [asWhom, name, password, ...more] = said.toString('utf8').split('\0');
+  async (response) => {
+    if (response === null) return { challenge: '' };
+    const [authzid, name, password, ...more] = response.toString('utf8').split('\0');
     if (password === undefined || more.length > 0) return 'malformed';
     // Some devices fill in the first name alone, which says for whom they act: nobody acts for another here.
-    const own = name || asWhom || '';
-    if (asWhom !== '' && asWhom !== own) return { name: own, checked: 'wrong' };
+    const own = name || authzid || '';
+    if (authzid !== '' && authzid !== own) return { name: own, checked: 'wrong' };
     return { name: own, checked: await check.byPassword(own, password, peer) };
   };
 
 function login(check: PasswordCheck, peer: string): Exchange {
   let name: string | null = null;
-  return async (said) => {
-    if (said === null) return { challenge: 'Username:' };
+  return async (response) => {
+    if (response === null) return { challenge: 'Username:' };
     if (name === null) {
-      name = said.toString('utf8');
+      name = response.toString('utf8');
       return { challenge: 'Password:' };
     }
-    return { name, checked: await check.byPassword(name, said.toString('utf8'), peer) };
+    return { name, checked: await check.byPassword(name, response.toString('utf8'), peer) };
   };
 }
 
@@ -55,16 +55,16 @@ const CLIENT_FINAL = /^(c=([^,]+),r=([^,]+)),p=([A-Za-z0-9+/]{43}=)$/;
 
 function scram(check: PasswordCheck, peer: string): Exchange {
   let begun: { header: string; first: string; name: string; nonce: string } | null = null;
-  let done: Turn | null = null;
-  return (said) => {
-    if (said === null) return { challenge: '' };
+  let done: SaslStep | null = null;
+  return (response) => {
+    if (response === null) return { challenge: '' };
     if (done !== null) return done; // It has seen our proof (RFC 4954 §4: that cannot stand beside the success).
-    const text = said.toString('utf8');
+    const text = response.toString('utf8');
     if (begun === null) {
-      const [, header = '', asWhom, bare = '', written = '', clientNonce = ''] =
+      const [, header = '', authzid, bare = '', written = '', clientNonce = ''] =
         CLIENT_FIRST.exec(text) ?? [];
       const name = written.replaceAll('=2C', ',').replaceAll('=3D', '=');
-      if (header === '' || (asWhom !== undefined && asWhom !== written)) return 'malformed';
+      if (header === '' || (authzid !== undefined && authzid !== written)) return 'malformed';
       const nonce = clientNonce + randomBytes(NONCE_BYTES).toString('base64');
       const { salt, rounds } = check.saltFor(name, peer);
       const challenge = `r=${nonce},s=${salt.toString('base64')},i=${rounds}`;
@@ -74,13 +74,13 @@ function scram(check: PasswordCheck, peer: string): Exchange {
     const { header, first, name, nonce } = begun;
     const [, withoutProof = '', binding = '', repeated, proof = ''] = CLIENT_FINAL.exec(text) ?? [];
     if (repeated !== nonce || Buffer.from(binding, 'base64').toString() !== header) return 'malformed';
-    const saidByBoth = `${first},${withoutProof}`;
+    const authMessage = `${first},${withoutProof}`;
     let serverProof = '';
     const fits = ({ storedKey, serverKey }: ScramVerifier): boolean => {
-      const signature = hmac(storedKey, saidByBoth);
+      const signature = hmac(storedKey, authMessage);
       const clientKey = Buffer.from(proof, 'base64').map((octet, i) => octet ^ signature[i]!);
       if (!timingSafeEqual(sha256(clientKey), storedKey)) return false;
-      serverProof = hmac(serverKey, saidByBoth).toString('base64');
+      serverProof = hmac(serverKey, authMessage).toString('base64');
       return true;
     };
     const checked = check.byProof(name, peer, fits);

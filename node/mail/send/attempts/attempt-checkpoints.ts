@@ -4,33 +4,33 @@
  */
 
 import type { StateJournal } from '../queue/state-journal.ts';
-import { type Round, stateDuring } from './attempt.ts';
+import { type Attempt, stateDuring } from './attempt.ts';
 
 /** Resolves when all that is known of the round now is durable. */
-export type MarkRound = (round: Round) => Promise<void>;
+export type CheckpointAttempt = (attempt: Attempt) => Promise<void>;
 
-interface Marking {
+interface Checkpoint {
   readonly written: Promise<void>;
   next: Promise<void> | null;
 }
 
-export function roundMarks(journal: Pick<StateJournal, 'put'>, now: () => number): MarkRound {
-  const markings = new WeakMap<Round, Marking>();
+export function attemptCheckpoints(journal: Pick<StateJournal, 'put'>, now: () => number): CheckpointAttempt {
+  const checkpoints = new WeakMap<Attempt, Checkpoint>();
 
-  function write(round: Round): Promise<void> {
-    const state = stateDuring(round, now());
+  function write(attempt: Attempt): Promise<void> {
+    const state = stateDuring(attempt, now());
     const written = journal.put(state).then(() => {
-      if (marking.next === null) markings.delete(round);
+      if (checkpoint.next === null) checkpoints.delete(attempt);
     });
-    const marking: Marking = { written, next: null };
-    markings.set(round, marking);
+    const checkpoint: Checkpoint = { written, next: null };
+    checkpoints.set(attempt, checkpoint);
     return written;
   }
 
-  return (round) => {
-    const marking = markings.get(round);
-    if (!marking) return write(round);
-    marking.next ??= marking.written.then(() => write(round));
-    return marking.next;
+  return (attempt) => {
+    const checkpoint = checkpoints.get(attempt);
+    if (!checkpoint) return write(attempt);
+    checkpoint.next ??= checkpoint.written.then(() => write(attempt));
+    return checkpoint.next;
   };
 }

@@ -3,13 +3,13 @@
  */
 
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import { type DestinationSpec, ignoringDemands, type RouteOf } from '#node/mail/routing/mailer-table.ts';
-import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
+import { type DestinationSpec, ignoringTlsPolicy, type RouteOf } from '#node/mail/routing/mailer-table.ts';
+import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { Cancellation, QueuedState, RecipientState } from '#node/storage/queue/queue-state.ts';
 
-export interface Round {
+export interface Attempt {
   readonly queueId: string;
   readonly header: QueueHeader;
   /** Of the recipient who is given up first. */
@@ -39,7 +39,7 @@ export interface Round {
   readonly withdrawals: (() => void)[];
 }
 
-export function newRound(header: QueueHeader, known: QueuedState | null, lifetimeMs: number): Round {
+export function newAttempt(header: QueueHeader, known: QueuedState | null, lifetimeMs: number): Attempt {
   return {
     queueId: header.queueId,
     header,
@@ -64,63 +64,64 @@ export function newRound(header: QueueHeader, known: QueuedState | null, lifetim
 }
 
 /** True when no further delivery may begin in this round. */
-export const isCalledOff = (round: Round): boolean => round.held || round.cancellations.length > 0;
+export const isCancelledOrHeld = (attempt: Attempt): boolean =>
+  attempt.held || attempt.cancellations.length > 0;
 
 /** Indices of the recipients that are neither delivered nor failed. */
-export function waitingOf(round: Round): number[] {
-  return round.recipients.flatMap((recipient, index) => (recipient.state === 'waiting' ? [index] : []));
+export function waitingOf(attempt: Attempt): number[] {
+  return attempt.recipients.flatMap((recipient, index) => (recipient.state === 'waiting' ? [index] : []));
 }
 
-export function recipientAt(round: Round, index: number): EnvelopeRecipient {
-  return round.header.envelope.recipients[index] as EnvelopeRecipient;
+export function recipientAt(attempt: Attempt, index: number): EnvelopeRecipient {
+  return attempt.header.envelope.recipients[index] as EnvelopeRecipient;
 }
 
 const STATES = { accepted: 'delivered', refused: 'failed', later: 'waiting' } as const;
 
-export function noteAnswer(round: Round, index: number, answer: Answer): void {
-  const { nextHop } = answer;
-  const address = recipientAt(round, index).address;
-  round.recipients[index] = {
+export function recordResult(attempt: Attempt, index: number, result: DeliveryResult): void {
+  const { nextHop } = result;
+  const address = recipientAt(attempt, index).address;
+  attempt.recipients[index] = {
     address,
-    state: STATES[answer.outcome],
-    answer: answer.text,
+    state: STATES[result.outcome],
+    answer: result.text,
     ...(nextHop && { nextHop }),
   };
-  if (answer.outcome === 'later') round.lastAnswer = answer.text;
+  if (result.outcome === 'later') attempt.lastAnswer = result.text;
 }
 
 /** The record for the journal. */
 export function stateAfter(
-  round: Round,
+  attempt: Attempt,
   change: Pick<QueuedState, 'nextAtMs' | 'held' | 'delayTold' | 'heldUntilMs'>,
 ): QueuedState {
-  const { header } = round;
+  const { header } = attempt;
   const others = othersOf(header);
   return {
-    queueId: round.queueId,
+    queueId: attempt.queueId,
     spoolId: header.spoolId,
     traceId: header.traceId,
     kind: header.kind,
     sender: header.envelope.sender,
     queuedAtMs: header.createdAtMs,
-    expiresAtMs: round.expiresAtMs,
-    attempts: round.attempts,
+    expiresAtMs: attempt.expiresAtMs,
+    attempts: attempt.attempts,
     nextAtMs: change.nextAtMs,
-    held: change.held || round.held,
+    held: change.held || attempt.held,
     ...(change.heldUntilMs === undefined ? {} : { heldUntilMs: change.heldUntilMs }),
     delayTold: change.delayTold,
-    unreachable: round.unreachable?.key ?? null,
-    recipients: round.recipients,
-    lastAnswer: round.lastAnswer,
+    unreachable: attempt.unreachable?.key ?? null,
+    recipients: attempt.recipients,
+    lastAnswer: attempt.lastAnswer,
     ...(others.length > 0 && { asksFor: others }),
-    ...(round.cancellations.length > 0 && { cancellations: round.cancellations }),
+    ...(attempt.cancellations.length > 0 && { cancellations: attempt.cancellations }),
   };
 }
 
 /** The record for the journal while the round is in progress. An attempt counts once it has had a reply. */
-export function stateDuring(round: Round, nowMs: number): QueuedState {
-  const state = stateAfter(round, { nextAtMs: nowMs, held: false, delayTold: round.delayTold });
-  return round.isTried ? state : { ...state, attempts: round.attempts - 1 };
+export function stateDuring(attempt: Attempt, nowMs: number): QueuedState {
+  const state = stateAfter(attempt, { nextAtMs: nowMs, held: false, delayTold: attempt.delayTold });
+  return attempt.isTried ? state : { ...state, attempts: attempt.attempts - 1 };
 }
 
 /** What follows it is queued once, and copies beside it change what it is: that may have been weeks ago. */
@@ -155,12 +156,12 @@ export interface Group {
 }
 
 /** The recipients that a round still waits for, by their destination. */
-export function groupsOf(round: Round, routeOf: RouteOf): Group[] {
+export function groupsOf(attempt: Attempt, routeOf: RouteOf): Group[] {
   const groups = new Map<string, Group>();
-  for (const index of waitingOf(round)) {
-    const { address, comesBack } = recipientAt(round, index);
-    const routed = routeOf(address, round.header.envelope.requireTls, comesBack, round.header);
-    const spec = round.header.ignoresTlsDemands ? ignoringDemands(routed) : routed;
+  for (const index of waitingOf(attempt)) {
+    const { address, comesBack } = recipientAt(attempt, index);
+    const routed = routeOf(address, attempt.header.envelope.requireTls, comesBack, attempt.header);
+    const spec = attempt.header.ignoresTlsDemands ? ignoringTlsPolicy(routed) : routed;
     const group = groups.get(spec.key) ?? { spec, indices: [] };
     group.indices.push(index);
     groups.set(spec.key, group);
@@ -173,7 +174,7 @@ export function groupsOf(round: Round, routeOf: RouteOf): Group[] {
  * wait for their servers as long as the mail is of use, and their delay is told to operators, not to the sender. Pure.
  * `known`: what was noted at an earlier try; that another one was taken stands in its end.
  */
-export function asTaken(
+export function asRedundantCopy(
   header: QueueHeader,
   known: Pick<QueuedState, 'expiresAtMs'> | null,
   hasLeft: (queueId: string) => boolean,

@@ -1,11 +1,11 @@
 /** Queues what follows a mail once it is there, as the word to the owner of a mailbox that it has arrived. */
 
 import type { ProgressClient } from '#node/cluster/shadow/progress-client.ts';
-import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
-import type { Round } from './attempt.ts';
+import type { Attempt } from './attempt.ts';
 
 export interface FollowPorts {
   /** Durable when it resolves. Rejects with `QueueWriteError`. */
@@ -17,13 +17,13 @@ export interface FollowPorts {
 }
 
 /** False: it was taken, and what follows it cannot be queued now; it is given there again. */
-export async function isFollowed(
+export async function queueFollowUps(
   { follow, news, now, log }: FollowPorts,
-  { header }: Round,
-  answers: readonly Answer[],
+  { header }: Attempt,
+  results: readonly DeliveryResult[],
 ): Promise<boolean> {
   const { then } = header;
-  if (!then || !answers.some(({ outcome }) => outcome === 'accepted')) return true;
+  if (!then || !results.some(({ outcome }) => outcome === 'accepted')) return true;
   try {
     // Its own time begins now: the mail before it may have waited for days.
     await follow(then.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })));

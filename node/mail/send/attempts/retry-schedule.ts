@@ -2,8 +2,8 @@
  * When a mail that could not leave is tried again, when its sender is told of the delay, when it is given up. Pure.
  */
 
-import type { PatienceOf } from '#node/mail/routing/mailer-table.ts';
-import { type Round, recipientAt } from './attempt.ts';
+import type { RetryPolicyOf } from '#node/mail/routing/mailer-table.ts';
+import { type Attempt, recipientAt } from './attempt.ts';
 
 export interface RetrySettings {
   /** Waits between attempts; the last one repeats. */
@@ -26,7 +26,7 @@ export interface MailAge {
 
 export interface NextStep {
   readonly giveUp: boolean;
-  readonly tellDelay: boolean;
+  readonly notifyDelay: boolean;
   /** Never after the end of the lifetime: the last attempt is made then. */
   readonly nextAtMs: number;
 }
@@ -42,7 +42,7 @@ export function afterDeferral(
   const wait = nowMs + waitAfter(mail.attempts, settings);
   return {
     giveUp,
-    tellDelay: !giveUp && !mail.delayTold && nowMs - mail.queuedAtMs >= settings.delayNoticeAfterMs,
+    notifyDelay: !giveUp && !mail.delayTold && nowMs - mail.queuedAtMs >= settings.delayNoticeAfterMs,
     nextAtMs: Math.min(Math.max(wait, notBeforeMs), Math.max(mail.expiresAtMs, nowMs)),
   };
 }
@@ -50,24 +50,24 @@ export function afterDeferral(
 export interface MailStep {
   /** Recipients whose time is over. */
   readonly over: readonly number[];
-  readonly tellDelay: boolean;
+  readonly notifyDelay: boolean;
   /** For the others. */
   readonly nextAtMs: number;
 }
 
 /** What follows a round for its waiting recipients, each with the patience that the mailer table has for him. */
 export function nextStep(
-  round: Round,
+  attempt: Attempt,
   waiting: readonly number[],
   nowMs: number,
-  { patienceOf, delayNoticeAfterMs }: { patienceOf: PatienceOf; delayNoticeAfterMs: number },
+  { retryPolicyOf, delayNoticeAfterMs }: { retryPolicyOf: RetryPolicyOf; delayNoticeAfterMs: number },
 ): MailStep {
-  const { attempts, delayTold } = round;
-  const queuedAtMs = round.header.createdAtMs;
-  const notBeforeMs = round.unreachable?.untilMs ?? 0;
+  const { attempts, delayTold } = attempt;
+  const queuedAtMs = attempt.header.createdAtMs;
+  const notBeforeMs = attempt.unreachable?.untilMs ?? 0;
   const steps = waiting.map((index) => {
-    const { retryAfterMs, lifetimeMs } = patienceOf(recipientAt(round, index).address);
-    const expiresAtMs = round.header.expiresAtMs ?? queuedAtMs + lifetimeMs;
+    const { retryAfterMs, lifetimeMs } = retryPolicyOf(recipientAt(attempt, index).address);
+    const expiresAtMs = attempt.header.expiresAtMs ?? queuedAtMs + lifetimeMs;
     const age = { queuedAtMs, expiresAtMs, attempts, delayTold };
     return {
       index,
@@ -77,10 +77,10 @@ export function nextStep(
   });
   const open = steps.filter(({ giveUp }) => !giveUp);
   const first = open.length > 0 ? open : steps;
-  round.expiresAtMs = Math.min(...first.map(({ expiresAtMs }) => expiresAtMs));
+  attempt.expiresAtMs = Math.min(...first.map(({ expiresAtMs }) => expiresAtMs));
   return {
     over: steps.flatMap(({ index, giveUp }) => (giveUp ? [index] : [])),
-    tellDelay: open.some(({ tellDelay }) => tellDelay),
-    nextAtMs: round.isTried ? Math.min(...first.map(({ nextAtMs }) => nextAtMs)) : nowMs,
+    notifyDelay: open.some(({ notifyDelay }) => notifyDelay),
+    nextAtMs: attempt.isTried ? Math.min(...first.map(({ nextAtMs }) => nextAtMs)) : nowMs,
   };
 }

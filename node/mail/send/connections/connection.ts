@@ -6,11 +6,11 @@
 import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
-import { type Answer, answerOfReply, ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import { type DeliveryResult, localResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError, type Dialled } from '#node/mail/smtp-client/dial-host.ts';
 import {
   type CommandLimits,
-  certificateFaultOf,
+  certificateErrorOf,
   commandLimits,
   openSession,
   type SessionOptions,
@@ -18,13 +18,13 @@ import {
   TLS_WANTED,
   tlsOf,
 } from '#node/mail/smtp-client/session.ts';
-import { ANCHOR_LEARNED, LOOPS_BACK, SessionFault } from '#node/mail/smtp-client/session-error.ts';
+import { ANCHOR_LEARNED, LOOPS_BACK, SessionError } from '#node/mail/smtp-client/session-error.ts';
 import {
   type Proof,
   proofOf,
-  type TlsDemand,
   type TlsLevel,
   type TlsOptionsOf,
+  type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
 import type { NextHopOffer, Transmission } from '#node/mail/smtp-client/transmission.ts';
@@ -33,7 +33,7 @@ import type { DaneChecks } from '../tls/dane-check.ts';
 
 const CLOSE_WAIT_MS = 1000;
 
-export interface LinkSettings {
+export interface ConnectionSettings {
   /** Given with EHLO. */
   readonly hostname: string;
   /** For one address. */
@@ -44,7 +44,7 @@ export interface LinkSettings {
   readonly daneChecks: DaneChecks;
 }
 
-export interface Link {
+export interface Connection {
   /** For the trace: `mx.example.org[192.0.2.1]:25`. */
   readonly nextHop: string;
   /** `TLSv1.3 TLS_AES_256_GCM_SHA384`, null in clear. */
@@ -61,7 +61,7 @@ export interface Link {
   readonly openedAtMs: number;
   deliver(transmission: Transmission, content: Buffer | Readable, sizeBytes: number): Promise<Delivered>;
   /** Called once when the session is over, whoever ended it. */
-  onEnd(tell: () => void): void;
+  onEnd(listener: () => void): void;
   /** Says QUIT and closes. */
   quit(): void;
   /** Closes at once. */
@@ -69,24 +69,24 @@ export interface Link {
 }
 
 /** `isTlsFailure`: TLS was refused, or its handshake failed. See reach.ts for what follows. */
-export class LinkError extends DialError {
+export class ConnectionError extends DialError {
   readonly isTlsFailure: boolean;
   /** See SessionFault. */
   readonly code: string;
-  constructor(answer: Answer, isTlsFailure: boolean, code: string) {
-    super(answer);
+  constructor(result: DeliveryResult, isTlsFailure: boolean, code: string) {
+    super(result);
     this.isTlsFailure = isTlsFailure;
     this.code = code;
   }
 }
 
 /** `level`: what holds for this connection; more or less than the route's when a policy or a failure says so. */
-export async function openLink(
+export async function openConnection(
   dialled: Dialled,
   level: TlsLevel,
   spec: DestinationSpec,
-  settings: LinkSettings,
-): Promise<Link> {
+  settings: ConnectionSettings,
+): Promise<Connection> {
   const limits = commandLimits(settings.idleTimeoutMs);
   try {
     const session = await openSession({
@@ -102,32 +102,36 @@ export async function openLink(
         : certificateRules(dialled.demand, level, settings)),
     });
     if (spec.requiresTls && session.offered('REQUIRETLS') === null)
-      throw new SessionFault('tls', 'REQUIRETLS is not offered');
+      throw new SessionError('tls', 'REQUIRETLS is not offered');
     await authenticate(session, spec);
     const isFallback = spec.tls !== 'none' && tlsOf(session) === null && session.offered('STARTTLS') !== null;
-    return linkOver(session, dialled, proofOf(dialled.demand, level), limits, isFallback);
+    return connectionOver(session, dialled, proofOf(dialled.demand, level), limits, isFallback);
   } catch (error) {
     dialled.socket.destroy();
-    const fault = error instanceof SessionFault ? error : null;
-    const answer = { ...answerOfFailedStart(error), nextHop: nextHopOf(dialled) };
-    throw new LinkError(answer, fault?.kind === 'tls', fault?.code ?? '');
+    const fault = error instanceof SessionError ? error : null;
+    const result = { ...resultOfFailedStart(error), nextHop: nextHopOf(dialled) };
+    throw new ConnectionError(result, fault?.kind === 'tls', fault?.code ?? '');
   }
 }
 
 type CertificateRules = Pick<SessionOptions, 'tlsOptions' | 'refusalOf'> & { hostname?: string };
 
-function certificateRules(demand: TlsDemand, level: TlsLevel, settings: LinkSettings): CertificateRules {
-  if (demand.kind !== 'dane' || demand.usable.length === 0)
+function certificateRules(
+  requirement: TlsRequirement,
+  level: TlsLevel,
+  settings: ConnectionSettings,
+): CertificateRules {
+  if (requirement.kind !== 'dane' || requirement.usable.length === 0)
     return { tlsOptions: settings.tlsOptionsOf(level) };
-  const check = settings.daneChecks(demand);
+  const check = settings.daneChecks(requirement);
   return {
-    hostname: demand.host,
+    hostname: requirement.host,
     tlsOptions: check.options,
     refusalOf(socket) {
       const verdict = check.verdictOn(socket);
       if (verdict === 'right') return null;
-      if (verdict === 'learned') return new SessionFault('tls', 'connect again', null, ANCHOR_LEARNED);
-      return new SessionFault('tls', verdict.text, null, verdict.code);
+      if (verdict === 'learned') return new SessionError('tls', 'connect again', null, ANCHOR_LEARNED);
+      return new SessionError('tls', verdict.text, null, verdict.code);
     },
   };
 }
@@ -144,40 +148,40 @@ async function authenticate(session: SmtpSession, spec: DestinationSpec): Promis
   await session.logIn({ user: spec.user, password });
 }
 
-function answerOfFailedStart(error: unknown): Answer {
+function resultOfFailedStart(error: unknown): DeliveryResult {
   const { message } = error as Error;
-  if (!(error instanceof SessionFault)) return ownAnswer('later', '4.4.2', message);
-  if (error.code === LOOPS_BACK) return ownAnswer('later', '4.4.6', message);
+  if (!(error instanceof SessionError)) return localResult('later', '4.4.2', message);
+  if (error.code === LOOPS_BACK) return localResult('later', '4.4.6', message);
   if (error.reply !== null) {
-    const answer = answerOfReply(error.reply, false);
+    const result = resultOfReply(error.reply, false);
     // RFC 5321 §3.1 allows a 554 greeting; it speaks of the server, not of our mail, so the mail waits.
-    return { ...answer, outcome: 'later', status: answer.status.replace(/^[25]/, '4') };
+    return { ...result, outcome: 'later', status: result.status.replace(/^[25]/, '4') };
   }
-  return ownAnswer('later', error.kind === 'tls' ? '4.7.5' : '4.4.2', message);
+  return localResult('later', error.kind === 'tls' ? '4.7.5' : '4.4.2', message);
 }
 
 const nextHopOf = ({ hostname, address, port }: Dialled): string =>
   `${isIP(hostname) ? '' : hostname}[${address}]:${port}`;
 
 /** A server that rejects plain text after its own TLS has failed will accept the message once TLS works (RFC 3207 §4). */
-function untilTlsWorks(answer: Answer): Answer {
-  const { outcome, remote, stage, text } = answer;
+function untilTlsWorks(result: DeliveryResult): DeliveryResult {
+  const { outcome, remote, stage, text } = result;
   const namesTls =
     stage !== 'data' && /(?:^|\s)(?:STARTTLS|TLS|SSL|encrypt(?:ed|ion))(?![\w.-]*@)\b/i.test(text);
   const wantsTls = outcome === 'refused' && remote && (text.startsWith('530') || namesTls);
-  return wantsTls ? { ...answer, outcome: 'later', status: '4.7.5' } : answer;
+  return wantsTls ? { ...result, outcome: 'later', status: '4.7.5' } : result;
 }
 
 /** `isFallback`: the server offers STARTTLS, but rejected the command or failed the handshake. */
-function linkOver(
+function connectionOver(
   session: SmtpSession,
   dialled: Dialled,
   proof: Proof | null,
   limits: CommandLimits,
   isFallback: boolean,
-): Link {
+): Connection {
   const { socket, replies } = session;
-  let carried = 0;
+  let sent = 0;
   // Between two mails the next hop speaks only to say that it closes (RFC 5321 §3.8).
   const listen = (): void => {
     replies.wake = () => socket.destroy();
@@ -189,7 +193,7 @@ function linkOver(
     nextHop: nextHopOf(dialled),
     tls: tlsOf(session),
     proof: tlsOf(session) === null ? null : proof,
-    certificateFault: certificateFaultOf(session),
+    certificateFault: certificateErrorOf(session),
     offer: {
       dsn: offers('DSN'),
       eightBitMime: offers('8BITMIME'),
@@ -202,17 +206,17 @@ function linkOver(
       return !socket.destroyed && socket.writable;
     },
     get carried() {
-      return carried;
+      return sent;
     },
     openedAtMs: performance.now(),
     async deliver(transmission, content, sizeBytes) {
-      carried += 1;
+      sent += 1;
       replies.wake = null;
       const delivered = await transact(session, transmission, content, sizeBytes, limits);
       listen();
       return isFallback ? { ...delivered, answers: delivered.answers.map(untilTlsWorks) } : delivered;
     },
-    onEnd: (tell) => void socket.once('close', tell),
+    onEnd: (listener) => void socket.once('close', listener),
     quit() {
       replies.wake = null;
       socket.end('QUIT\r\n');

@@ -6,19 +6,19 @@
  */
 
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
-import { ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError, type Dialled, serverOf } from '#node/mail/smtp-client/dial-host.ts';
 import { ANCHOR_LEARNED, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { isAllowedMx } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { NO_STARTTLS, NOT_IN_POLICY, TLSA_UNUSABLE } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import { levelFor, type TlsDemand, type TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { levelFor, type TlsLevel, type TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { TlsTally } from '../tls/tls-statistics.ts';
-import { type Link, LinkError, type LinkSettings, openLink } from './connection.ts';
+import type { TlsStatistics } from '../tls/tls-statistics.ts';
+import { type Connection, ConnectionError, type ConnectionSettings, openConnection } from './connection.ts';
 import type { Dial } from './dial.ts';
-import { openWebmailLink } from './webmail-connection.ts';
+import { openWebmailConnection } from './webmail-connection.ts';
 
-const DEMANDED_BY = {
+const REQUIRED_BY = {
   'mta-sts': "the domain's MTA-STS policy demands TLS with a valid certificate",
   dane: 'the domain demands TLS by DANE',
 };
@@ -26,11 +26,15 @@ const DEMANDED_BY = {
 const FAILED_SERVERS_MAX = 10; // Servers that accept TCP but no SMTP, in one search.
 const HANDSHAKE_MEMORY_MS = 600_000;
 
-export type NoteSession = (spec: DestinationSpec, dialled: Dialled, outcome: Link | LinkError) => void;
+export type NoteSession = (
+  spec: DestinationSpec,
+  dialled: Dialled,
+  outcome: Connection | ConnectionError,
+) => void;
 
-export interface ReachPorts {
+export interface ConnectorPorts {
   readonly dial: Dial;
-  readonly linkSettings: LinkSettings;
+  readonly linkSettings: ConnectionSettings;
   /** How long to leave a destination alone after `failures` failed attempts in a row. */
   readonly waitAfter: (failures: number) => number;
   /** Records the result of a connection that was to use TLS. */
@@ -39,22 +43,22 @@ export interface ReachPorts {
   readonly log: Log;
 }
 
-export interface Reached {
-  readonly link: Link;
+export interface ConnectedServer {
+  readonly link: Connection;
   /** As `serverOf` writes it. */
   readonly server: string;
   /** The destination has more than one server. */
   readonly hasOthers: boolean;
 }
 
-export interface Reach {
+export interface Connector {
   /** `failedBefore`: a waiting message was deferred by a failed handshake. Rejects with `DialError`. */
-  connect(avoid: readonly string[], failedBefore: () => boolean): Promise<Reached>;
+  connect(avoid: readonly string[], failedBefore: () => boolean): Promise<ConnectedServer>;
   /** There is no failed handshake to remember. */
   readonly isAtRest: boolean;
 }
 
-export function reach(spec: DestinationSpec, ports: ReachPorts): Reach {
+export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): Connector {
   const { now, linkSettings } = ports;
   /** By server: handshakes that failed with no successful one in between. */
   const handshakes = new Map<string, { firstMs: number; lastMs: number }>();
@@ -72,19 +76,19 @@ export function reach(spec: DestinationSpec, ports: ReachPorts): Reach {
     return now() - firstMs >= ports.waitAfter(1);
   }
 
-  async function open(dialled: Dialled, level: TlsLevel): Promise<Link | LinkError> {
+  async function open(dialled: Dialled, level: TlsLevel): Promise<Connection | ConnectionError> {
     const opening = spec.webmail
-      ? openWebmailLink(dialled, spec.webmail, linkSettings)
-      : openLink(dialled, level, spec, linkSettings);
+      ? openWebmailConnection(dialled, spec.webmail, linkSettings)
+      : openConnection(dialled, level, spec, linkSettings);
     const outcome = await opening.catch((error: unknown) => {
-      if (error instanceof LinkError) return error;
+      if (error instanceof ConnectionError) return error;
       throw error;
     });
-    const code = outcome instanceof LinkError ? outcome.code : '';
+    const code = outcome instanceof ConnectionError ? outcome.code : '';
     if (code === LOOPS_BACK) throw outcome; // Its other servers would only bring the message here again.
     if (code === ANCHOR_LEARNED || level === 'none') return outcome;
     ports.noteSession?.(spec, dialled, outcome);
-    if (!(outcome instanceof LinkError)) handshakes.delete(serverOf(dialled));
+    if (!(outcome instanceof ConnectionError)) handshakes.delete(serverOf(dialled));
     return outcome;
   }
 
@@ -92,7 +96,7 @@ export function reach(spec: DestinationSpec, ports: ReachPorts): Reach {
   async function search(
     avoid: readonly string[],
     plain: readonly string[],
-  ): Promise<Reached | { error: DialError; failed: Failed[] }> {
+  ): Promise<ConnectedServer | { error: DialError; failed: Failed[] }> {
     const failed: Failed[] = [];
     while (failed.length < FAILED_SERVERS_MAX) {
       const options = {
@@ -107,12 +111,19 @@ export function reach(spec: DestinationSpec, ports: ReachPorts): Reach {
       const server = serverOf(dialled);
       const level = levelFor(dialled.demand, spec.tls);
       const isOptional = level === 'opportunistic';
-      const link = await open(dialled, isOptional && plain.includes(server) ? 'none' : level);
-      if (!(link instanceof LinkError)) return { link, server, hasOthers: dialled.hasOthers === true };
-      if (link.code === ANCHOR_LEARNED) continue;
-      const error = spec.requiresTls ? notAsRequired(link) : demandedByDomain(link, dialled.demand);
+      const connection = await open(dialled, isOptional && plain.includes(server) ? 'none' : level);
+      if (!(connection instanceof ConnectionError))
+        return { link: connection, server, hasOthers: dialled.hasOthers === true };
+      if (connection.code === ANCHOR_LEARNED) continue;
+      const error = spec.requiresTls
+        ? requireTlsFailure(connection)
+        : requiredByDomain(connection, dialled.demand);
       // A password is never sent in plain text.
-      failed.push({ server, error, mayFallBack: isOptional && link.isTlsFailure && spec.user === null });
+      failed.push({
+        server,
+        error,
+        mayFallBack: isOptional && connection.isTlsFailure && spec.user === null,
+      });
     }
     // The next attempt has to know of a failed handshake; a server that may recover keeps the message here.
     const decisive =
@@ -124,7 +135,7 @@ export function reach(spec: DestinationSpec, ports: ReachPorts): Reach {
 
   return {
     async connect(avoid, failedBefore) {
-      if (spec.notKnown) throw new DialError(ownAnswer('later', '4.3.5', spec.notKnown));
+      if (spec.notKnown) throw new DialError(localResult('later', '4.3.5', spec.notKnown));
       const first = await search(avoid, []);
       if ('link' in first) return first;
       const plain = first.failed
@@ -155,42 +166,55 @@ interface Failed {
 }
 
 /** What a failure of TLS means where more than opportunistic TLS was demanded: by the domain, or by the sender. */
-function demandedByDomain(error: LinkError, { kind }: TlsDemand): DialError {
+function requiredByDomain(error: ConnectionError, { kind }: TlsRequirement): DialError {
   if (kind === 'none' || !(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
-  return new DialError({ ...error.answer, text: `${error.answer.text} (${DEMANDED_BY[kind]})` });
+  return new DialError({ ...error.answer, text: `${error.answer.text} (${REQUIRED_BY[kind]})` });
 }
 
 /** Other servers of the domain are tried first; then the mail is returned, since no later try may send it otherwise either. */
-function notAsRequired(error: LinkError): DialError {
+function requireTlsFailure(error: ConnectionError): DialError {
   if (!(error.isTlsFailure || error.code === NO_STARTTLS)) return error;
   const text = `the sender demands REQUIRETLS, and the next hop cannot do it: ${error.answer.text}`;
-  return new DialError(ownAnswer('refused', '5.7.30', text));
+  return new DialError(localResult('refused', '5.7.30', text));
 }
 
 /**
  * How a connection to the mail server of another domain is counted (RFC 8460 §4.2, §4.3).
  * What goes by the mailer table is between its operator and us.
  */
-export function notingSessions(tally: Pick<TlsTally, 'note'>): NoteSession {
-  return ({ way, ignoresDemands }, { demand, hostname, address, from = '' }, outcome) => {
-    if (way.kind !== 'mx' || ignoresDemands) return;
+export function countingSessions(statistics: Pick<TlsStatistics, 'note'>): NoteSession {
+  return ({ way: route, ignoresDemands }, { demand: requirement, hostname, address, from = '' }, outcome) => {
+    if (route.kind !== 'mx' || ignoresDemands) return;
     const fault =
-      outcome instanceof LinkError ? faultOfFailure(outcome) : faultOfLink(outcome, demand, hostname);
+      outcome instanceof ConnectionError
+        ? failureOfError(outcome)
+        : failureOfConnection(outcome, requirement, hostname);
     if (fault !== 'network')
-      tally.note({ domain: way.domain, demand, host: hostname.toLowerCase(), address, from, fault });
+      statistics.note({
+        domain: route.domain,
+        demand: requirement,
+        host: hostname.toLowerCase(),
+        address,
+        from,
+        fault,
+      });
   };
 }
 
 /** §4.3.4: a line that breaks is not reported. */
-function faultOfFailure({ isTlsFailure, code }: LinkError): string {
+function failureOfError({ isTlsFailure, code }: ConnectionError): string {
   if (code === NO_STARTTLS) return code;
   return isTlsFailure ? code || 'HANDSHAKE_FAILED' : 'network';
 }
 
 /** Null: as the domain wants it. Where its policy is only tested, the mail has left all the same. */
-function faultOfLink({ tls, certificateFault }: Link, demand: TlsDemand, host: string): string | null {
+function failureOfConnection(
+  { tls, certificateFault }: Connection,
+  requirement: TlsRequirement,
+  host: string,
+): string | null {
   if (tls === null) return NO_STARTTLS;
-  if (demand.kind === 'dane' && demand.usable.length === 0) return TLSA_UNUSABLE;
-  if (demand.kind !== 'mta-sts' || demand.policy.mode !== 'testing') return null;
-  return isAllowedMx(demand.policy, host) ? certificateFault : NOT_IN_POLICY;
+  if (requirement.kind === 'dane' && requirement.usable.length === 0) return TLSA_UNUSABLE;
+  if (requirement.kind !== 'mta-sts' || requirement.policy.mode !== 'testing') return null;
+  return isAllowedMx(requirement.policy, host) ? certificateFault : NOT_IN_POLICY;
 }

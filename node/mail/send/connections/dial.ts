@@ -10,8 +10,8 @@
  */
 
 import { Resolver } from 'node:dns/promises';
-import type { DestinationSpec, Way } from '#node/mail/routing/mailer-table.ts';
-import { type Answer, ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { DestinationSpec, HopTarget } from '#node/mail/routing/mailer-table.ts';
+import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import {
   DialError,
   type Dialled,
@@ -22,12 +22,12 @@ import {
 } from '#node/mail/smtp-client/dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import type { TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 import type { StsPolicies } from '../tls/sts-policies.ts';
 import { mxRecords, type OwnHost, type ResolveRecords } from './mx-records.ts';
 
-const REST_MS = 60_000;
+const BACKOFF_MS = 60_000;
 
 export type Dial = (spec: DestinationSpec, options: DialOptions) => Promise<Dialled>;
 
@@ -41,7 +41,7 @@ export interface MxResolver {
   /** null: no resolver that validates is set, so DANE is not looked for. */
   readonly dns: SecureDns | null;
   /** None of the domain's mail servers was as it demands; `fault` is of node/mail/smtp-client/tls/tls-failure.ts. */
-  readonly onNoneFit?: (domain: string, demand: TlsDemand, fault: string) => void;
+  readonly onNoneFit?: (domain: string, requirement: TlsRequirement, fault: string) => void;
 }
 
 /** Three rounds, each twice as long as the one before: half a minute where DNS is silent, not several. */
@@ -53,20 +53,20 @@ export const systemRecords: ResolveRecords = async (domain, type) =>
 const NOTHING = { policies: null, dns: null };
 
 /** `source`: for SMTP connections to other servers. */
-export function dialBy(mx: MxResolver, source: Source = {}): Dial {
+export function createDial(mx: MxResolver, source: Source = {}): Dial {
   return (spec, given) => {
     const options = spec.isOwn || spec.webmail ? given : { ...given, source };
     return spec.way.kind === 'host'
       ? dialHost(spec.way.host, spec.port, options)
       : dialMx(spec.way.domain, spec.port, options, resolverFor(spec, mx)).catch((error: unknown) => {
-          throw spec.way.kind === 'mx' && spec.way.isNamed ? forNow(error) : error;
+          throw spec.way.kind === 'mx' && spec.way.isNamed ? asTemporary(error) : error;
         });
   };
 }
 
-function resolverFor({ way, ignoresDemands }: DestinationSpec, mx: MxResolver): MxResolver {
+function resolverFor({ way: route, ignoresDemands }: DestinationSpec, mx: MxResolver): MxResolver {
   // Servers that an operator names may be neighbours, as a host of the mailer table may be one.
-  const isNamed = way.kind === 'mx' && way.isNamed === true;
+  const isNamed = route.kind === 'mx' && route.isNamed === true;
   return {
     ...mx,
     ...(ignoresDemands ? NOTHING : {}),
@@ -75,10 +75,10 @@ function resolverFor({ way, ignoresDemands }: DestinationSpec, mx: MxResolver): 
 }
 
 /** What the mailer table names is there, or will be. */
-function forNow(error: unknown): unknown {
+function asTemporary(error: unknown): unknown {
   if (!(error instanceof DialError) || error.answer.outcome === 'later') return error;
   const { status, text } = error.answer;
-  return new DialError(ownAnswer('later', status.replace(/^5/, '4'), text));
+  return new DialError(localResult('later', status.replace(/^5/, '4'), text));
 }
 
 /** What mx-connect adds to its errors. */
@@ -111,8 +111,8 @@ async function dialMx(domain: string, port: number, options: DialOptions, mx: Mx
     });
     found.socket.setNoDelay(true);
     const { socket, hostname, host } = found;
-    const demand = records.demandAt(hostname);
-    if (demand === null) {
+    const requirement = records.requirementAt(hostname);
+    if (requirement === null) {
       socket.destroy();
       throw new Error(`what ${domain} demands for ${hostname} is not known`);
     }
@@ -122,7 +122,7 @@ async function dialMx(domain: string, port: number, options: DialOptions, mx: Mx
       address: host,
       port: found.port,
       from: socket.localAddress,
-      demand,
+      demand: requirement,
       hasOthers: records.addresses > 1,
     };
   } catch (error) {
@@ -130,39 +130,39 @@ async function dialMx(domain: string, port: number, options: DialOptions, mx: Mx
     if (code === NO_TLSA || code === NOT_IN_POLICY) mx.onNoneFit?.(domain, records.byPolicy, code);
     if (code === 'ENOTFOUND' && records.hasExcluded)
       throw new DialError(
-        ownAnswer('later', '4.4.4', `${domain}: send.ipVersions excludes all its addresses`),
+        localResult('later', '4.4.4', `${domain}: send.ipVersions excludes all its addresses`),
       );
-    throw new DialError(answerOfMxError(domain, error as MxError, records.hasFailed || records.hasExcluded));
+    throw new DialError(resultOfMxError(domain, error as MxError, records.hasFailed || records.hasExcluded));
   }
 }
 
-function answerOfMxError(domain: string, error: MxError, isIncomplete: boolean): Answer {
-  if (error.code === 'ENULLMX') return ownAnswer('refused', '5.1.10', `${domain} accepts no mail`); // RFC 7505 §4.2
-  if (error.code === LOOPS_BACK) return ownAnswer('later', '4.4.6', LOOP_TEXT);
+function resultOfMxError(domain: string, error: MxError, isIncomplete: boolean): DeliveryResult {
+  if (error.code === 'ENULLMX') return localResult('refused', '5.1.10', `${domain} accepts no mail`); // RFC 7505 §4.2
+  if (error.code === LOOPS_BACK) return localResult('later', '4.4.6', LOOP_TEXT);
   if (error.code === NOT_IN_POLICY) {
-    return ownAnswer('later', '4.7.5', `the MTA-STS policy of ${domain} allows none of its mail servers`);
+    return localResult('later', '4.7.5', `the MTA-STS policy of ${domain} allows none of its mail servers`);
   }
   if (error.code === NO_TLSA) {
     const text = `whether ${domain} protects its mail servers by DANE cannot be told now: ${error.detail}`;
-    return ownAnswer('later', '4.7.5', text);
+    return localResult('later', '4.7.5', text);
   }
   if (error.category === 'dns' && error.temporary !== true && !isIncomplete) {
     if (error.code === 'ENOTFOUND') {
-      return ownAnswer('refused', '5.1.2', `${domain} does not exist or has no mail server`);
+      return localResult('refused', '5.1.2', `${domain} does not exist or has no mail server`);
     }
     // Loopback, private networks, multicast and the like: no attempt will ever get through.
-    if (error.code === 'InvalidIpAddress') return ownAnswer('refused', '5.1.2', error.message);
+    if (error.code === 'InvalidIpAddress') return localResult('refused', '5.1.2', error.message);
   }
-  return ownAnswer('later', error.category === 'dns' ? '4.4.3' : '4.4.1', error.detail ?? error.message);
+  return localResult('later', error.category === 'dns' ? '4.4.3' : '4.4.1', error.detail ?? error.message);
 }
 
 interface Hop {
-  readonly way: Way;
+  readonly way: HopTarget;
   readonly port: number;
 }
 
-const nameOf = ({ way, port }: Hop): string =>
-  `${way.kind === 'host' ? way.host : `mx:${way.domain}`}:${port}`;
+const nameOf = ({ way: route, port }: Hop): string =>
+  `${route.kind === 'host' ? route.host : `mx:${route.domain}`}:${port}`;
 
 /**
  * Several hosts of one row of the mailer table: the first that answers gets the mail; with `spread` they take turns.
@@ -170,15 +170,15 @@ const nameOf = ({ way, port }: Hop): string =>
  * One that did not answer is tried last for a while, so that a dead host does not cost its time again for each connection.
  * `now`: wall clock, milliseconds since 1970.
  */
-export function dialWays(dial: Dial, now: () => number): Dial {
-  const restUntilMs = new Map<string, number>();
+export function dialWithFailover(dial: Dial, now: () => number): Dial {
+  const backOffUntilMs = new Map<string, number>();
   let turn = 0;
 
-  function inOrder({ way, port, others = [], spread }: DestinationSpec): Hop[] {
-    const all: Hop[] = [{ way, port }, ...others];
+  function inOrder({ way: route, port, others = [], spread }: DestinationSpec): Hop[] {
+    const all: Hop[] = [{ way: route, port }, ...others];
     const from = spread ? turn++ % all.length : 0;
     const turned = [...all.slice(from), ...all.slice(0, from)];
-    const isResting = (hop: Hop): boolean => now() < (restUntilMs.get(nameOf(hop)) ?? 0);
+    const isResting = (hop: Hop): boolean => now() < (backOffUntilMs.get(nameOf(hop)) ?? 0);
     return [...turned.filter((hop) => !isResting(hop)), ...turned.filter(isResting)];
   }
 
@@ -188,12 +188,12 @@ export function dialWays(dial: Dial, now: () => number): Dial {
     for (const hop of inOrder(spec)) {
       try {
         const dialled = await dial({ ...spec, ...hop }, options);
-        restUntilMs.delete(nameOf(hop));
+        backOffUntilMs.delete(nameOf(hop));
         return { ...dialled, hasOthers: true };
       } catch (error) {
         if (!(error instanceof DialError)) throw error;
         // A host that is only being avoided has answered.
-        if (options.avoid.length === 0) restUntilMs.set(nameOf(hop), now() + REST_MS);
+        if (options.avoid.length === 0) backOffUntilMs.set(nameOf(hop), now() + BACKOFF_MS);
         // A host that may come back keeps the mail here, whatever is said of the others.
         if (last === null || last.answer.outcome === 'refused') last = error;
       }

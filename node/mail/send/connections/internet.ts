@@ -8,17 +8,17 @@ import { secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { stsPolicies } from '../tls/sts-policies.ts';
-import type { TlsTally } from '../tls/tls-statistics.ts';
-import { type Dial, dialBy, dialWays, systemRecords } from './dial.ts';
+import type { TlsStatistics } from '../tls/tls-statistics.ts';
+import { createDial, type Dial, dialWithFailover, systemRecords } from './dial.ts';
 
 const POLICY_MS_MAX = 30_000; // RFC 8461 §3.3 leaves the time to the sender; the first mail waits for it.
 const POLICY_BYTES_MAX = 64 * 1024; // RFC 8461 §3.3
 const RENEW_POLL_MS = 3_600_000;
 
-export function internet(
+export function internetDialler(
   { settings, layout, log }: ProcessContext,
   now: () => number,
-  tally: TlsTally,
+  statistics: TlsStatistics,
 ): { readonly dial: Dial; stop(): void } {
   const get = (url: string): ReturnType<typeof guardedGet> =>
     // RFC 8461 §3.3: a redirect must not be followed.
@@ -33,22 +33,23 @@ export function internet(
   const txt = async (name: string): Promise<string[][]> =>
     dns === null ? resolveTxt(name) : ((await dns(name, 'TXT')).records as string[][]);
   const policies = settings.send.mtaSts
-    ? stsPolicies({ txt, get, path, now, log, onFault: tally.noPolicy })
+    ? stsPolicies({ txt, get, path, now, log, onFault: statistics.noPolicy })
     : null;
   const run = (): unknown => policies?.renew();
   const { stop } = startJobs(log, [
     { name: 'renew MTA-STS policies', intervalMs: RENEW_POLL_MS, run, detached: true },
   ]);
   return {
-    dial: dialWays(
-      dialBy(
+    dial: dialWithFailover(
+      createDial(
         {
           resolveRecords: systemRecords,
           blockLocalAddresses: true,
           own: { name: settings.hostname, addresses: ownAddresses },
           dns,
           policies,
-          onNoneFit: (domain, demand, fault) => tally.note({ domain, demand, host: '', address: '', fault }),
+          onNoneFit: (domain, requirement, fault) =>
+            statistics.note({ domain, demand: requirement, host: '', address: '', fault }),
         },
         settings.send,
       ),

@@ -7,8 +7,8 @@ import { isIP } from 'node:net';
 import { isUsable, type Source } from '#node/mail/smtp-client/dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import { NO_DEMAND, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { type DemandRules, demandAt } from '../tls/find-tlsa.ts';
+import { NO_REQUIREMENT, type TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { type RequirementSources, requirementAt } from '../tls/find-tlsa.ts';
 
 /** Rejects with `code` ENOTFOUND or ENODATA when there is no such record. */
 export type ResolveRecords = (domain: string, type: string) => Promise<unknown[]>;
@@ -28,9 +28,9 @@ export interface MxRecords {
   /** How many different addresses were found. */
   readonly addresses: number;
   /** What the domain wants of a connection to this host of it; null: that was never asked, so nothing may go there. */
-  demandAt(host: string): TlsDemand | null;
+  requirementAt(host: string): TlsRequirement | null;
   /** What it wants wherever DANE does not count. */
-  readonly byPolicy: TlsDemand;
+  readonly byPolicy: TlsRequirement;
 }
 
 const HOSTS_MAX = 30; // Who has more of them does not need the rest.
@@ -42,7 +42,7 @@ interface MxRecord {
 
 export function mxRecords(
   resolve: ResolveRecords,
-  rules: DemandRules,
+  rules: RequirementSources,
   own?: OwnHost,
   source: Source = {},
 ): MxRecords {
@@ -50,9 +50,9 @@ export function mxRecords(
   let hasFailed = false;
   let hasExcluded = false;
   const usable = new Set<string>();
-  const asked = new Map<string, Promise<string[]>>();
-  const demands = new Map<string, TlsDemand>();
-  const byPolicy: TlsDemand = policy === null ? NO_DEMAND : { kind: 'mta-sts', policy };
+  const lookups = new Map<string, Promise<string[]>>();
+  const requirements = new Map<string, TlsRequirement>();
+  const byPolicy: TlsRequirement = policy === null ? NO_REQUIREMENT : { kind: 'mta-sts', policy };
 
   /** What a certificate of a host may name beside it; null: the way from the domain to its hosts is not signed. */
   let nextHop: readonly string[] | null = null;
@@ -79,9 +79,9 @@ export function mxRecords(
   /** Asks DNS once, for the loop check and for the connection. */
   function addressesOf(host: string, type: string): Promise<string[]> {
     const key = `${type} ${folded(host)}`;
-    const answer = asked.get(key) ?? (lookUp(host, type) as Promise<string[]>);
-    asked.set(key, answer);
-    return answer;
+    const result = lookups.get(key) ?? (lookUp(host, type) as Promise<string[]>);
+    lookups.set(key, result);
+    return result;
   }
 
   /** RFC 5321 §5.1: hosts that are not preferred to this gateway would only send the message back. */
@@ -117,13 +117,13 @@ export function mxRecords(
     let fault: Error | null = null;
     const found = await Promise.all(
       hosts.map(async (host) => {
-        const demand = await demandAt(host, nextHop, rules).catch((error: Error) => {
+        const requirement = await requirementAt(host, nextHop, rules).catch((error: Error) => {
           fault = error;
           hasFailed = true;
           return null;
         });
-        if (demand !== null) demands.set(folded(host), demand);
-        return demand === null ? [] : [host];
+        if (requirement !== null) requirements.set(folded(host), requirement);
+        return requirement === null ? [] : [host];
       }),
     );
     const fit = new Set(found.flat());
@@ -153,7 +153,7 @@ export function mxRecords(
       return usable.size;
     },
     // An address in place of a domain is not looked up.
-    demandAt: (host) => demands.get(folded(host)) ?? (isIP(host) === 0 ? null : byPolicy),
+    requirementAt: (host) => requirements.get(folded(host)) ?? (isIP(host) === 0 ? null : byPolicy),
     byPolicy,
   };
 }

@@ -7,11 +7,11 @@ import { Agent, type IncomingMessage, request } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
-import { type Answer, answerOfReply, ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import { type DeliveryResult, localResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Dialled } from '#node/mail/smtp-client/dial-host.ts';
 import { DELIVERY_BYTES_MAX } from '#node/partners/webmail/protocol/delivery.ts';
 import { securedSocket } from '../webmail/webmail-tls.ts';
-import { type Link, LinkError, type LinkSettings } from './connection.ts';
+import { type Connection, ConnectionError, type ConnectionSettings } from './connection.ts';
 
 const END_MS = 600_000; // As for the final dot of SMTP (RFC 5321 §4.5.3.2.6).
 const ANSWER_CHARS_MAX = 300;
@@ -28,18 +28,18 @@ const REPLIES: Readonly<Record<number, string>> = {
 /** The content could not be read to its end. */
 class Unreadable extends Error {}
 
-export async function openWebmailLink(
+export async function openWebmailConnection(
   dialled: Dialled,
   tls: WebmailTls,
-  settings: Pick<LinkSettings, 'idleTimeoutMs'>,
-): Promise<Link> {
+  settings: Pick<ConnectionSettings, 'idleTimeoutMs'>,
+): Promise<Connection> {
   const socket = await securedSocket(dialled.socket, tls, settings.idleTimeoutMs).catch((error: Error) => {
-    throw new LinkError(ownAnswer('later', '4.7.5', `webmail server: ${error.message}`), true, '');
+    throw new ConnectionError(localResult('later', '4.7.5', `webmail server: ${error.message}`), true, '');
   });
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   agent.createConnection = () => socket;
   socket.on('error', () => {}); // The close that follows ends what was under way.
-  let carried = 0;
+  let sent = 0;
 
   /** `isWhole`: all of the mail was said. */
   function post(
@@ -48,12 +48,17 @@ export async function openWebmailLink(
   ): Promise<{ response: IncomingMessage; isWhole: () => boolean }> {
     return new Promise((resolve, reject) => {
       const headers = { 'content-type': 'application/octet-stream', 'content-length': sizeBytes };
-      const asked = request({ agent, method: 'POST', path: '/deliveries', headers, timeout: END_MS });
-      asked.once('response', (response) => resolve({ response, isWhole: () => asked.writableFinished }));
-      asked.once('error', reject);
-      asked.once('timeout', () => asked.destroy(new Error('no answer in time')));
-      if (Buffer.isBuffer(content)) asked.end(content);
-      else content.once('error', ({ message }) => asked.destroy(new Unreadable(message))).pipe(asked);
+      const httpRequest = request({ agent, method: 'POST', path: '/deliveries', headers, timeout: END_MS });
+      httpRequest.once('response', (response) =>
+        resolve({ response, isWhole: () => httpRequest.writableFinished }),
+      );
+      httpRequest.once('error', reject);
+      httpRequest.once('timeout', () => httpRequest.destroy(new Error('no answer in time')));
+      if (Buffer.isBuffer(content)) httpRequest.end(content);
+      else
+        content
+          .once('error', ({ message }) => httpRequest.destroy(new Unreadable(message)))
+          .pipe(httpRequest);
     });
   }
 
@@ -74,30 +79,31 @@ export async function openWebmailLink(
       return !socket.destroyed && socket.writable;
     },
     get carried() {
-      return carried;
+      return sent;
     },
     openedAtMs: performance.now(),
     async deliver({ addresses }, content, sizeBytes) {
-      const isFirst = carried === 0;
-      carried += 1;
-      const all = (answer: Answer): Answer[] => addresses.map(() => answer);
+      const isFirst = sent === 0;
+      sent += 1;
+      const all = (result: DeliveryResult): DeliveryResult[] => addresses.map(() => result);
       try {
         const { response, isWhole } = await post(content, sizeBytes);
         const { statusCode = 0 } = response;
-        const said = (await text(response)).slice(0, ANSWER_CHARS_MAX);
+        const responseText = (await text(response)).slice(0, ANSWER_CHARS_MAX);
         if (!isWhole()) socket.destroy(); // Refused before its end: what would follow is no request.
-        const reply = REPLIES[statusCode] ?? `451 4.3.0 the webmail server says ${statusCode}: ${said}`;
-        return { answers: all(answerOfReply(reply, false)), end: 'replied' };
+        const reply =
+          REPLIES[statusCode] ?? `451 4.3.0 the webmail server says ${statusCode}: ${responseText}`;
+        return { answers: all(resultOfReply(reply, false)), end: 'replied' };
       } catch (error) {
         socket.destroy();
-        const answer = ownAnswer('later', '4.4.2', `lost connection: ${(error as Error).message}`);
-        if (error instanceof Unreadable) return { answers: all(answer), end: 'unreadable' };
-        return { answers: all(answer), end: isFirst ? 'lost' : 'lost-unused' };
+        const result = localResult('later', '4.4.2', `lost connection: ${(error as Error).message}`);
+        if (error instanceof Unreadable) return { answers: all(result), end: 'unreadable' };
+        return { answers: all(result), end: isFirst ? 'lost' : 'lost-unused' };
       } finally {
         if (!Buffer.isBuffer(content)) content.destroy(); // Lets go of the file it reads, sent or not.
       }
     },
-    onEnd: (tell) => void socket.once('close', tell),
+    onEnd: (listener) => void socket.once('close', listener),
     quit: () => void socket.end(),
     drop: () => void socket.destroy(),
   };

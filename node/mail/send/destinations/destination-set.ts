@@ -33,7 +33,7 @@ export function destinationSet(
   /** Fair when connections are scarce: those who have many get no more. */
   function mayOpen(open: number): boolean {
     let all = 0;
-    for (const one of destinations.values()) all += one.open;
+    for (const item of destinations.values()) all += item.open;
     if (all < CONNECTIONS_MAX / 2) return true;
     return all < CONNECTIONS_MAX && open < CONNECTIONS_FAIR;
   }
@@ -42,24 +42,24 @@ export function destinationSet(
     at(spec) {
       const known = destinations.get(spec.key);
       if (known) return known;
-      const made = destination(spec, {
+      const result = destination(spec, {
         ...shared,
         ...ties,
         waitAfter: (failures) => Math.min(waitAfter(failures, retry), SUSPEND_MS_MAX),
         mayOpen,
       });
-      destinations.set(spec.key, made);
-      return made;
+      destinations.set(spec.key, result);
+      return result;
     },
     known: (key) => destinations.get(key) ?? null,
     pump() {
-      for (const [key, one] of destinations) {
-        one.pump();
-        if (one.forgettable) destinations.delete(key);
+      for (const [key, item] of destinations) {
+        item.pump();
+        if (item.forgettable) destinations.delete(key);
       }
     },
     async stop(withinMs) {
-      await Promise.all([...destinations.values()].map((one) => one.stop(withinMs)));
+      await Promise.all([...destinations.values()].map((item) => item.stop(withinMs)));
     },
   };
 }

@@ -8,15 +8,15 @@
  */
 
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
-import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError } from '#node/mail/smtp-client/dial-host.ts';
-import type { Link } from '../connections/connection.ts';
-import { type Reached, type ReachPorts, reach } from '../connections/connector.ts';
-import { asksForLess, destinationLimits, type LimitPorts } from './throttle.ts';
+import type { Connection } from '../connections/connection.ts';
+import { type ConnectedServer, type ConnectorPorts, createConnector } from '../connections/connector.ts';
+import { destinationLimits, isThrottling, type LimitPorts } from './throttle.ts';
 
 const IDLE_KEEP_MS = 5000; // A little longer than Postfix keeps its own (2 s): bursts come back within seconds.
-const CARRIED_MAX = 1000; // Behind a load balancer a connection for ever would never be balanced again.
-const LINK_AGE_MAX_MS = 300_000; // Postfix's limit for the reuse of a connection.
+const MESSAGES_PER_CONNECTION_MAX = 1000; // Behind a load balancer a connection for ever would never be balanced again.
+const CONNECTION_AGE_MAX_MS = 300_000; // Postfix's limit for the reuse of a connection.
 const SERVERS_MAX = 5; // For one message in one attempt: Postfix's smtp_mx_address_limit.
 const SERVERS_FEW = 2; // Where the others will most likely say the same: Postfix's smtp_mx_session_limit.
 const WAITING_MAX = 2000; // Jobs in memory, some MB. The others wait on disk for their turn.
@@ -25,12 +25,12 @@ const PROBES_MAX = 10; // Mails that find out whether it is back.
 const FAILURES_KEPT_MS = 300_000; // So that a server that stays away is asked less and less often.
 
 /** A connection for one message. */
-export interface Turn {
-  readonly link: Link;
+export interface Slot {
+  readonly link: Connection;
   readonly isFresh: boolean;
-  readonly heard: (answers: readonly Answer[]) => void;
+  readonly onResults: (results: readonly DeliveryResult[]) => void;
   /** Whether recipients with these deferrals are tried at another server. */
-  readonly triesNext: (deferrals: readonly Answer[]) => boolean;
+  readonly triesNext: (deferrals: readonly DeliveryResult[]) => boolean;
 }
 
 export interface Job {
@@ -40,16 +40,16 @@ export interface Job {
    * `again`: the connection ended before all recipients had an answer. `next`: deferred recipients are left for another
    * server; `run` or `withdrawn` must follow.
    */
-  run(turn: Turn): Promise<'done' | 'again' | 'next'>;
+  run(turn: Slot): Promise<'done' | 'again' | 'next'>;
   /** Its previous attempt ended with a failed TLS handshake. */
   readonly failedHandshake: boolean;
   /** The destination cannot be reached; it is left alone until then. */
-  unreachable(answer: Answer, untilMs: number): void;
+  unreachable(result: DeliveryResult, untilMs: number): void;
   /** It was taken back, or no other server is available: the answers so far stand. */
   withdrawn(): void;
 }
 
-export interface DestinationPorts extends LimitPorts, ReachPorts {
+export interface DestinationPorts extends LimitPorts, ConnectorPorts {
   /** May one more connection be opened, seen from all destinations together? `open`: this one's. */
   readonly mayOpen: (open: number) => boolean;
   /** False: nothing more may be sent for now, since it could not be marked. */
@@ -82,8 +82,8 @@ export interface Destination {
 export function destination(spec: DestinationSpec, ports: DestinationPorts): Destination {
   const { now } = ports;
   const waiting: Job[] = [];
-  const idle: { at: Reached; timer: NodeJS.Timeout }[] = [];
-  const live = new Set<Link>();
+  const idle: { at: ConnectedServer; timer: NodeJS.Timeout }[] = [];
+  const live = new Set<Connection>();
   const runs = new Set<Promise<unknown>>();
   let dialling = 0;
   /** Jobs that wait for a connection to another server. */
@@ -91,20 +91,20 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   /** Connections being opened for a message that another server has deferred. */
   let redialling = 0;
   let failures = 0;
-  let suspended: { untilMs: number; answer: Answer } | null = null;
+  let suspended: { untilMs: number; answer: DeliveryResult } | null = null;
   let stopped = false;
 
   const limits = destinationLimits(spec, ports, () => pump());
-  const servers = reach(spec, ports);
+  const servers = createConnector(spec, ports);
 
   function pump(): void {
     while (mayStart()) {
       const kept = idle.pop();
       if (kept) {
         clearTimeout(kept.timer);
-        track(carry(kept.at, false, false));
+        track(transmit(kept.at, false, false));
       } else if (dialling < waiting.length && limits.mayOpen(open()) && ports.mayOpen(open()))
-        void dialAndCarry();
+        void connectAndSend();
       else return;
     }
   }
@@ -130,7 +130,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     void run.finally(() => runs.delete(run));
   }
 
-  async function dialAndCarry(): Promise<void> {
+  async function connectAndSend(): Promise<void> {
     // Under a rate limit a connection takes the turn of one message, so none is opened for those that have to wait.
     const isCounted = limits.isSlow;
     if (isCounted) limits.begins();
@@ -140,15 +140,15 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     if (stopped) return;
     if (at instanceof DialError) return notReached(at.answer);
     reached();
-    track(carry(at, true, isCounted));
+    track(transmit(at, true, isCounted));
   }
 
   async function connect(
     avoid: readonly string[],
     failedBefore: () => boolean,
-  ): Promise<Reached | DialError> {
+  ): Promise<ConnectedServer | DialError> {
     limits.opened();
-    let at: Reached;
+    let at: ConnectedServer;
     try {
       at = await servers.connect(avoid, failedBefore);
     } catch (error) {
@@ -156,15 +156,15 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       if (error instanceof DialError) return error;
       throw error;
     }
-    const { link } = at;
-    live.add(link);
-    link.onEnd(() => {
+    const { link: connection } = at;
+    live.add(connection);
+    connection.onEnd(() => {
       limits.closed();
-      live.delete(link);
+      live.delete(connection);
       const place = idle.findIndex((kept) => kept.at === at);
       if (place >= 0) clearTimeout(idle.splice(place, 1)[0]?.timer);
     });
-    if (stopped) link.drop();
+    if (stopped) connection.drop();
     return at;
   }
 
@@ -174,50 +174,53 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     ports.onReachable(spec.key);
   }
 
-  function notReached(answer: Answer): void {
-    if (live.size > 0 && answer.outcome === 'later') {
+  function notReached(result: DeliveryResult): void {
+    if (live.size > 0 && result.outcome === 'later') {
       limits.noMoreThan(live.size);
       return;
     }
     failures += 1;
-    suspended = { untilMs: now() + ports.waitAfter(failures), answer };
-    for (const job of waiting.splice(0)) job.unreachable(answer, suspended.untilMs);
+    suspended = { untilMs: now() + ports.waitAfter(failures), answer: result };
+    for (const job of waiting.splice(0)) job.unreachable(result, suspended.untilMs);
   }
 
-  async function carry(at: Reached, fresh: boolean, isCounted: boolean): Promise<void> {
-    const { link } = at;
+  async function transmit(at: ConnectedServer, fresh: boolean, isCounted: boolean): Promise<void> {
+    const { link: connection } = at;
     for (let isFirst = true; ; isFirst = false) {
       const needsTurn = !(isFirst && isCounted);
       const job = mayStart(!needsTurn) ? nextJob() : undefined;
       if (job === undefined) break;
       if (needsTurn) limits.begins();
-      const end = await job.run(turnAt(at, fresh && isFirst, 1));
-      if (end === 'again') waiting.unshift(job);
-      if (end === 'next') {
-        quit(link);
+      const result = await job.run(slotAt(at, fresh && isFirst, 1));
+      if (result === 'again') waiting.unshift(job);
+      if (result === 'next') {
+        quit(connection);
         void tryOtherServers(job, at.server);
       }
-      if (end !== 'done' || !link.usable) break;
-      if (link.carried >= CARRIED_MAX || performance.now() - link.openedAtMs > LINK_AGE_MAX_MS) {
-        quit(link);
+      if (result !== 'done' || !connection.usable) break;
+      if (
+        connection.carried >= MESSAGES_PER_CONNECTION_MAX ||
+        performance.now() - connection.openedAtMs > CONNECTION_AGE_MAX_MS
+      ) {
+        quit(connection);
         break;
       }
     }
-    if (!link.usable) live.delete(link);
-    if (live.has(link)) keep(at);
+    if (!connection.usable) live.delete(connection);
+    if (live.has(connection)) keep(at);
     pump();
   }
 
   /** `nth`: the place of this server among those that the message was offered to in this attempt. */
-  function turnAt({ link, hasOthers }: Reached, isFresh: boolean, nth: number): Turn {
+  function slotAt({ link: connection, hasOthers }: ConnectedServer, isFresh: boolean, nth: number): Slot {
     return {
-      link,
+      link: connection,
       isFresh,
-      heard: limits.heard,
+      onResults: limits.onResults,
       triesNext(deferrals) {
         // All hosts that a route names are worth a try.
         const isShared =
-          !spec.others && deferrals.every((answer) => answer.stage === 'rcpt' || asksForLess(answer));
+          !spec.others && deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
         // A server that did not reply to the content may have delivered it, and so may each further one.
         const mayHaveIt = deferrals.some(({ stage, remote }) => stage === 'data' && !remote);
         return hasOthers && !spec.webmail && nth < (isShared || mayHaveIt ? SERVERS_FEW : SERVERS_MAX);
@@ -243,7 +246,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
         if (isWanted) job.withdrawn();
         end = 'done';
       } else {
-        const run = job.run(turnAt(at, true, tried.length + 1));
+        const run = job.run(slotAt(at, true, tried.length + 1));
         track(run);
         end = await run;
         if (end === 'next') tried.push(at.server);
@@ -254,12 +257,12 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     pump();
   }
 
-  function quit(link: Link): void {
-    live.delete(link);
-    if (link.usable) link.quit();
+  function quit(connection: Connection): void {
+    live.delete(connection);
+    if (connection.usable) connection.quit();
   }
 
-  function keep(at: Reached): void {
+  function keep(at: ConnectedServer): void {
     if (stopped) {
       at.link.quit();
       return;
@@ -313,11 +316,11 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
         kept.at.link.quit();
       }
       const cut = setTimeout(() => {
-        for (const link of live) link.drop();
+        for (const connection of live) connection.drop();
       }, withinMs);
       await Promise.all(runs);
       clearTimeout(cut);
-      for (const link of live) link.drop();
+      for (const connection of live) connection.drop();
     },
   };
 }

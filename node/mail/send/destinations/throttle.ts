@@ -8,7 +8,7 @@
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type DestinationSpec, type HopLimits, textPattern } from '#node/mail/routing/mailer-table.ts';
-import type { Answer } from '#node/mail/smtp-client/delivery-result.ts';
+import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ResolveRecords } from '../connections/mx-records.ts';
 
@@ -18,7 +18,7 @@ const SLOW_MAX_MS = 60_000;
 const REMEMBERED_MS = 600_000; // What a server asked for, when no mail goes there any more.
 const RAISE_AFTER = 50; // Deliveries that went well before one more connection is dared again.
 
-export interface Pace {
+export interface Throttle {
   /** Most connections for now. */
   readonly connectionsMax: number;
   /** Mails wait for each other here. */
@@ -27,7 +27,7 @@ export interface Pace {
   /** One mail begins. */
   begins(): void;
   /** What was said to one mail. */
-  heard(answers: readonly Answer[]): void;
+  onResults(results: readonly DeliveryResult[]): void;
   /** Nothing of it has to be remembered. */
   readonly isAtRest: boolean;
   /** It serves us, but not on more connections than these. */
@@ -35,11 +35,11 @@ export interface Pace {
 }
 
 /** `now`: wall clock, milliseconds since 1970. */
-export function pace(limits: HopLimits, connectionsMax: number, now: () => number): Pace {
+export function createThrottle(limits: HopLimits, connectionsMax: number, now: () => number): Throttle {
   const most = limits.connectionsMax ?? connectionsMax;
   const gapMs = limits.mailsPerMinute === undefined ? 0 : MINUTE_MS / limits.mailsPerMinute;
   let limit = most;
-  let well = 0;
+  let successes = 0;
   /** The gap that the server asked for. */
   let slowMs = 0;
   let freeAtMs = 0;
@@ -47,20 +47,20 @@ export function pace(limits: HopLimits, connectionsMax: number, now: () => numbe
 
   const gap = (): number => Math.max(gapMs, slowMs);
 
-  function slower(): void {
+  function slowDown(): void {
     // Other connections hear the same at the same time.
     if (now() < reactedUntilMs && reactedUntilMs - now() <= SLOW_MAX_MS) return;
     limit = Math.max(1, Math.floor(limit / 2));
     slowMs = Math.min(SLOW_MAX_MS, Math.max(SLOW_FIRST_MS, slowMs * 2));
     freeAtMs = now() + slowMs + GRAIN_MS;
     reactedUntilMs = now() + slowMs;
-    well = 0;
+    successes = 0;
   }
 
-  function wentWell(): void {
+  function onSuccess(): void {
     slowMs = slowMs <= SLOW_FIRST_MS ? 0 : slowMs / 2;
-    if (++well < RAISE_AFTER) return;
-    well = 0;
+    if (++successes < RAISE_AFTER) return;
+    successes = 0;
     limit = Math.min(most, limit + 1);
   }
 
@@ -83,13 +83,13 @@ export function pace(limits: HopLimits, connectionsMax: number, now: () => numbe
     begins() {
       if (gap() > 0) freeAtMs = Math.max(freeAtMs, now()) + gap();
     },
-    heard(answers) {
-      if (answers.some(asksForLess)) slower();
-      else if (answers.some(({ outcome }) => outcome === 'accepted')) wentWell();
+    onResults(results) {
+      if (results.some(isThrottling)) slowDown();
+      else if (results.some(({ outcome }) => outcome === 'accepted')) onSuccess();
     },
     noMoreThan(connections) {
       limit = Math.max(1, connections);
-      well = 0;
+      successes = 0;
     },
   };
 }
@@ -100,7 +100,7 @@ const THROTTLED = /^(?:421[ -]4\.7\.|45[012][ -]4\.7\.(?:[5-8]\d\d|28)\b)/;
 const IN_WORDS = /^4\d\d[ -](?:4\.7\.|(?!4\.)).*(?:too (?:many|much|fast)|\brate|throttl|slow down)/i;
 const ABOUT_ONE = /gr[ae]y.?list|(?:recipient|sender) address rejected/i;
 
-export function asksForLess({ outcome, remote, text, stage }: Answer): boolean {
+export function isThrottling({ outcome, remote, text, stage }: DeliveryResult): boolean {
   if (outcome !== 'later' || !remote || ABOUT_ONE.test(text)) return false;
   if (THROTTLED.test(text)) return true;
   if (stage === 'rcpt') return false;
@@ -108,7 +108,7 @@ export function asksForLess({ outcome, remote, text, stage }: Answer): boolean {
 }
 
 /** Shared by all destinations whose domains it serves. */
-export interface Provider extends Pace {
+export interface Provider extends Throttle {
   /** Connections of all its domains, open or being opened. */
   open: number;
 }
@@ -128,7 +128,7 @@ export function providersBy(
 ): ProviderOf {
   const providers = rows.map((row) => ({
     fits: row.mx.map(textPattern),
-    provider: Object.assign(pace(row, connectionsMax, now), { open: 0 }),
+    provider: Object.assign(createThrottle(row, connectionsMax, now), { open: 0 }),
   }));
 
   async function find(domain: string): Promise<Provider | null> {
@@ -139,7 +139,7 @@ export function providersBy(
     );
   }
 
-  return ({ way }) => (providers.length === 0 || way.kind !== 'mx' ? null : find(way.domain));
+  return ({ way: route }) => (providers.length === 0 || route.kind !== 'mx' ? null : find(route.domain));
 }
 
 export interface DestinationLimits {
@@ -147,7 +147,7 @@ export interface DestinationLimits {
   mayBegin(): boolean;
   begins(): void;
   /** What was said to one mail. */
-  heard(answers: readonly Answer[]): void;
+  onResults(results: readonly DeliveryResult[]): void;
   /** `open`: connections there are. */
   mayOpen(open: number): boolean;
   opened(): void;
@@ -174,24 +174,24 @@ export function destinationLimits(
   ports: LimitPorts,
   onKnown: () => void,
 ): DestinationLimits {
-  const own = pace(spec.limits ?? {}, ports.connectionsMax, ports.now);
+  const own = createThrottle(spec.limits ?? {}, ports.connectionsMax, ports.now);
   let provider: Provider | null = null;
-  let paces = [own];
+  let throttles = [own];
   const lookUp = ports.providerOf(spec);
   let isKnown = lookUp === null;
   void lookUp?.then((found) => {
     provider = found;
-    paces = found === null ? [own] : [own, found];
+    throttles = found === null ? [own] : [own, found];
     isKnown = true;
     onKnown();
   });
   return {
-    mayBegin: () => isKnown && paces.every((one) => one.mayBegin()),
+    mayBegin: () => isKnown && throttles.every((item) => item.mayBegin()),
     begins() {
-      for (const one of paces) one.begins();
+      for (const item of throttles) item.begins();
     },
-    heard(answers) {
-      for (const one of paces) one.heard(answers);
+    onResults(results) {
+      for (const item of throttles) item.onResults(results);
     },
     mayOpen: (open) =>
       open < own.connectionsMax && (provider === null || provider.open < provider.connectionsMax),
@@ -203,7 +203,7 @@ export function destinationLimits(
     },
     noMoreThan: own.noMoreThan,
     get isSlow() {
-      return paces.some(({ isSlow }) => isSlow);
+      return throttles.some(({ isSlow }) => isSlow);
     },
     get isAtRest() {
       return own.isAtRest;

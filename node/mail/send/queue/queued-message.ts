@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
 import { type SevenBitForm, sevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
-import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import type { ContentFacts, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
@@ -19,9 +19,9 @@ const HEADER_END = '\r\n\r\n';
 const LINE_END_BYTES = 2;
 
 type ContentForm = Pick<Transmission, 'asciiHeader' | 'sevenBit'>;
-const AS_IT_IS: ContentForm = { asciiHeader: false, sevenBit: false };
+const UNCHANGED: ContentForm = { asciiHeader: false, sevenBit: false };
 
-export interface OpenMail {
+export interface QueuedMessage {
   readonly header: QueueHeader;
   readonly facts: ContentFacts;
   /** Octets held in memory. */
@@ -37,7 +37,7 @@ export interface OpenMail {
 }
 
 /** Rejects with `SealedFileError` when the mail is damaged, with a system error when the file cannot be read. */
-export async function openMail(path: string, openBox: OpenBox): Promise<OpenMail> {
+export async function openQueuedMessage(path: string, openBox: OpenBox): Promise<QueuedMessage> {
   const file = await openSealedFile<QueueHeader>(path, openBox);
   const { octets } = file;
   if (octets.sizeBytes > SMALL_BYTES_MAX) {
@@ -47,7 +47,7 @@ export async function openMail(path: string, openBox: OpenBox): Promise<OpenMail
       facts,
       heldBytes: 0,
       headerBytes: () => headerBytesOf(octets),
-      content: (form = AS_IT_IS) => Readable.from(piecesIn(form, octets, facts), { objectMode: false }),
+      content: (form = UNCHANGED) => Readable.from(piecesIn(form, octets, facts), { objectMode: false }),
       sizeIn: (form) => sizeIn(form, octets, facts),
       close: file.close,
     };
@@ -64,7 +64,7 @@ export async function openMail(path: string, openBox: OpenBox): Promise<OpenMail
       facts,
       heldBytes: bytes.length,
       headerBytes: () => headerBytesOf(whole),
-      content: (form = AS_IT_IS) =>
+      content: (form = UNCHANGED) =>
         form.asciiHeader || form.sevenBit ? Buffer.concat([...piecesIn(form, whole, facts)]) : bytes,
       sizeIn: (form) => sizeIn(form, whole, facts),
       close: () => {},
@@ -96,7 +96,7 @@ function factsOf(octets: Octets): ContentFacts {
 function asciiHeaderOf(header: Buffer): Uint8Array {
   const parsed = parseHeader(header, 0);
   if (parsed === null || parsed.malformed.length > 0) return header;
-  return Buffer.concat(parsed.fields.map((field) => tidyField(field)));
+  return Buffer.concat(parsed.fields.map((field) => normaliseField(field)));
 }
 
 function piecesIn(

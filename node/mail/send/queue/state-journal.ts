@@ -25,13 +25,13 @@ import {
 import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
 
 /** Covers a minute of full load: the longest time in which the mail line would repeat what it had queued. */
-const GONE_KEPT_MAX = 50_000;
+const GONE_IDS_MAX = 50_000;
 const COMPACT_LINES_MIN = 100_000; // Rewriting costs some MB; below this many lines the file is small anyway.
 const FULL_DISK_WAIT_MS = 1000;
 const WRITE_CHARS = 512 * 1024; // Compaction gives the event loop back after each piece of this size.
 
 /** One waiting mail. The state stays text: 100,000 of them cost some 50 MB, as objects three times that. */
-export interface WaitingMail {
+export interface DeferredMessage {
   readonly line: string;
   /** Changed in memory when its destination answers again or an operator asks. */
   nextAtMs: number;
@@ -46,7 +46,7 @@ export interface WaitingMail {
 }
 
 export interface StateJournal {
-  readonly waiting: ReadonlyMap<string, WaitingMail>;
+  readonly waiting: ReadonlyMap<string, DeferredMessage>;
   /** True when this id has left (or was removed) not long ago. */
   hasLeft(queueId: string): boolean;
   /** Remembers the state; resolves when it is durable. */
@@ -60,7 +60,7 @@ export interface StateJournal {
   close(): Promise<void>;
 }
 
-export function stateOf(mail: WaitingMail): QueuedState {
+export function stateOf(mail: DeferredMessage): QueuedState {
   return JSON.parse(mail.line) as QueuedState;
 }
 
@@ -68,14 +68,14 @@ const NONE: readonly string[] = [];
 
 export type LookAt = (state: QueuedState) => number;
 
-function waitingMailOf(state: QueuedState, line: string, lookAt: LookAt): WaitingMail {
+function deferredMessageOf(state: QueuedState, line: string, lookAt: LookAt): DeferredMessage {
   const { nextAtMs, held, heldUntilMs = Number.POSITIVE_INFINITY, unreachable, asksFor = NONE } = state;
   const isCancelled = state.cancellations !== undefined;
   return { line, nextAtMs, held, heldUntilMs, unreachable, lookAtMs: lookAt(state), asksFor, isCancelled };
 }
 
 interface Loaded {
-  readonly waiting: Map<string, WaitingMail>;
+  readonly waiting: Map<string, DeferredMessage>;
   readonly left: Set<string>;
   readonly lines: number;
   /** Where the complete lines end. */
@@ -83,7 +83,7 @@ interface Loaded {
 }
 
 function load(path: string, log: Log, lookAt: LookAt): Loaded {
-  const waiting = new Map<string, WaitingMail>();
+  const waiting = new Map<string, DeferredMessage>();
   const left = new Set<string>();
   let lines = 0;
   let sizeBytes = 0;
@@ -96,7 +96,7 @@ function load(path: string, log: Log, lookAt: LookAt): Loaded {
       waiting.delete(line.gone);
       left.add(line.gone);
     } else if ('forgotten' in line) left.delete(line.forgotten);
-    else waiting.set(line.queueId, waitingMailOf(line, text, lookAt));
+    else waiting.set(line.queueId, deferredMessageOf(line, text, lookAt));
   }
   return { waiting, left, lines, sizeBytes };
 }
@@ -116,7 +116,7 @@ export async function openStateJournal(
   let fileBytes = sizeBytes;
   let fileLines = lines;
   /** So many ids of mails that left are no reason to write the file anew. */
-  let leftKept = GONE_KEPT_MAX;
+  let leftKept = GONE_IDS_MAX;
   let batch: string[] = [];
   let waiters: (() => void)[] = [];
   let running: Promise<void> | null = null;
@@ -138,12 +138,12 @@ export async function openStateJournal(
   async function commitAll(): Promise<void> {
     while (batch.length > 0 && !broken) {
       const lines = batch;
-      const told = waiters;
+      const committed = waiters;
       batch = [];
       waiters = [];
       try {
         await commit(lines);
-        for (const tell of told) tell();
+        for (const onFile of committed) onFile();
         const needed = waiting.size + Math.min(left.size, leftKept);
         if (fileLines > Math.max(COMPACT_LINES_MIN, 2 * needed)) await compact();
       } catch (error) {
@@ -180,10 +180,10 @@ export async function openStateJournal(
     await syncNamesIn(layout.queueReady); // Files of forgotten ids must really be gone.
     const askedFor = new Set([...waiting.values()].flatMap(({ asksFor }) => asksFor));
     for (const id of left) {
-      if (left.size <= GONE_KEPT_MAX) break;
+      if (left.size <= GONE_IDS_MAX) break;
       if (!askedFor.has(id)) left.delete(id);
     }
-    leftKept = Math.max(GONE_KEPT_MAX, left.size);
+    leftKept = Math.max(GONE_IDS_MAX, left.size);
     const draft = `${path}.tmp`;
     const next = await open(draft, 'w', FILE_MODE);
     let written: { bytes: number; lines: number };
@@ -214,7 +214,7 @@ export async function openStateJournal(
     hasLeft: (queueId) => left.has(queueId),
     put(state) {
       const line = JSON.stringify(state);
-      waiting.set(state.queueId, waitingMailOf(state, line, lookAt));
+      waiting.set(state.queueId, deferredMessageOf(state, line, lookAt));
       return append(line);
     },
     gone(queueId) {

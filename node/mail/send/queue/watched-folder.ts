@@ -7,7 +7,7 @@ import { opendir } from 'node:fs/promises';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const SCAN_MS = 10_000; // A lost notification costs a mail this time, and that of a listing.
-const NAMES_AT_ONCE = 256; // Between two turns of the event loop.
+const NAMES_PER_BATCH = 256; // Between two turns of the event loop.
 const PAUSE_MS = 100; // After so many names: a long queue makes a listing last longer, not cost more in a second.
 
 export interface WatchedFolder {
@@ -20,22 +20,22 @@ export interface WatchedFolder {
  */
 export async function watchedFolder(
   folder: string,
-  tell: (name: string, listed: boolean) => void,
+  onFile: (name: string, listed: boolean) => void,
   log: Log,
 ): Promise<WatchedFolder> {
   let stopped = false;
   let timer: NodeJS.Timeout | undefined;
   const watcher: FSWatcher = watch(folder, (_event, name) => {
-    if (name !== null) tell(name, false);
+    if (name !== null) onFile(name, false);
   });
   watcher.on('error', (error) => log.error({ folder, error: error.message }, 'folder cannot be watched'));
 
   async function scan(isPaced: boolean): Promise<void> {
     let names = 0;
-    for await (const entry of await opendir(folder, { bufferSize: NAMES_AT_ONCE })) {
+    for await (const entry of await opendir(folder, { bufferSize: NAMES_PER_BATCH })) {
       if (stopped) return;
-      tell(entry.name, true);
-      if (isPaced && ++names % NAMES_AT_ONCE === 0)
+      onFile(entry.name, true);
+      if (isPaced && ++names % NAMES_PER_BATCH === 0)
         await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }

@@ -16,7 +16,7 @@ import {
 } from 'node:tls';
 import { LRUCache } from 'lru-cache';
 import { TLSA_MISMATCH } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import { type DaneDemand, MODERN } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { type DaneRequirement, MODERN } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import {
   certificateIn,
   DANE_EE,
@@ -38,7 +38,7 @@ export interface DaneCheck {
   verdictOn(socket: TLSSocket): DaneVerdict;
 }
 
-export type DaneChecks = (demand: DaneDemand) => DaneCheck;
+export type DaneChecks = (requirement: DaneRequirement) => DaneCheck;
 
 export function daneChecks(): DaneChecks {
   /** Certificates of authorities, by the record that names them. */
@@ -52,7 +52,7 @@ export function daneChecks(): DaneChecks {
   function hasLearned(records: readonly Tlsa[], issuers: readonly X509Certificate[]): boolean {
     let learned = false;
     for (const record of records) {
-      const found = anchorOf(record) === null && issuers.find((one) => matches(record, one));
+      const found = anchorOf(record) === null && issuers.find((item) => matches(record, item));
       if (!found) continue;
       anchors.set(textOf(record), found);
       learned = true;

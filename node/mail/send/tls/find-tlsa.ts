@@ -7,7 +7,11 @@
 
 import { isIP } from 'node:net';
 import { isAllowedMx, type StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import { type DaneDemand, NO_DEMAND, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import {
+  type DaneRequirement,
+  NO_REQUIREMENT,
+  type TlsRequirement,
+} from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { isUsable, type Tlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 
@@ -19,7 +23,7 @@ export async function findTlsa(
   host: string,
   port: number,
   nextHop: readonly string[],
-): Promise<DaneDemand | null> {
+): Promise<DaneRequirement | null> {
   if (isIP(host) !== 0) return null;
   for (const base of await basesOf(dns, host)) {
     const { records, isSecure } = await dns(`_${port}._tcp.${base}`, 'TLSA');
@@ -51,7 +55,7 @@ function tlsaIn(data: unknown): Tlsa {
   return { usage, selector, matching: matchingType, data: certificate };
 }
 
-export interface DemandRules {
+export interface RequirementSources {
   readonly port: number;
   readonly policy: StsPolicy | null;
   /** Null: DANE is not looked for. */
@@ -63,13 +67,13 @@ export interface DemandRules {
  * `nextHop`: the domain and what it is an alias of; null when the way from there to the host is not signed. Null: nothing
  * may go there. Rejects with `DnsFault` when it cannot be told now.
  */
-export async function demandAt(
+export async function requirementAt(
   host: string,
   nextHop: readonly string[] | null,
-  { port, policy, dns }: DemandRules,
-): Promise<TlsDemand | null> {
+  { port, policy, dns }: RequirementSources,
+): Promise<TlsRequirement | null> {
   const dane = dns && nextHop ? await findTlsa(dns, host, port, nextHop) : null;
   if (dane !== null) return dane; // Whatever the policy says: these names are proven by DNSSEC.
-  if (policy === null) return NO_DEMAND;
+  if (policy === null) return NO_REQUIREMENT;
   return policy.mode !== 'enforce' || isAllowedMx(policy, host) ? { kind: 'mta-sts', policy } : null;
 }

@@ -15,10 +15,10 @@ import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const KEPT_MAX = 20_000; // Some MB.
+const POLICIES_MAX = 20_000; // Some MB.
 const USE_NOTED_MS = 86_400_000; // More often is not worth a write.
 
-const LOOKED_UP_MS = 60_000; // For so long one look at DNS serves all connections to a domain.
+const LOOKUP_TTL_MS = 60_000; // For so long one look at DNS serves all connections to a domain.
 const FETCH_AGAIN_MS = 300_000; // RFC 8461 §3.3: after a failure, not before five minutes.
 const RENEW_MS = 86_400_000; // §3.3: a policy is read anew once a day, so that it never ends in the cache.
 const USED_MS = 30 * 86_400_000; // To whom nobody writes any more, the policy is found again at the next mail.
@@ -47,13 +47,13 @@ export interface StsPolicies {
 
 export function stsPolicies(ports: StsPorts): StsPolicies {
   const { now, log } = ports;
-  const kept = keptPolicies(ports.path, now, log);
-  const looks = new Map<string, { atMs: number; policy: Promise<KeptPolicy | null> }>();
+  const kept = openPolicyStore(ports.path, now, log);
+  const lookups = new Map<string, { atMs: number; policy: Promise<StoredPolicy | null> }>();
   const notBeforeMs = boundedCache<number>(FAILURES_MAX);
-  const isOld = ({ fetchedAtMs, maxAgeS }: KeptPolicy): boolean =>
+  const isOld = ({ fetchedAtMs, maxAgeS }: StoredPolicy): boolean =>
     now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its time.
 
-  async function current(domain: string): Promise<KeptPolicy | null> {
+  async function current(domain: string): Promise<StoredPolicy | null> {
     const known = kept.valid(domain);
     if (known) kept.use(domain);
     const id = await announcedId(domain);
@@ -67,17 +67,17 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
     ports.txt(`_mta-sts.${domain}`).then(stsIdIn, () => null);
 
   /** Null: not now. What is known stays. */
-  async function fetched(domain: string, id: string): Promise<KeptPolicy | null> {
+  async function fetched(domain: string, id: string): Promise<StoredPolicy | null> {
     if (now() < (notBeforeMs.get(domain) ?? 0)) return null;
     notBeforeMs.set(domain, now() + FETCH_AGAIN_MS);
-    const end = await ports.get(`https://mta-sts.${domain}/.well-known/mta-sts.txt`);
+    const result = await ports.get(`https://mta-sts.${domain}/.well-known/mta-sts.txt`);
     // §3.2: the media type tells a policy from something that strangers may put on the same server.
-    const isText = end.kind === 'ok' && /^text\/plain\b/i.test(end.mediaType);
-    const policy = isText ? parseStsPolicy(Buffer.from(end.bytes).toString()) : null;
+    const isText = result.kind === 'ok' && /^text\/plain\b/i.test(result.mediaType);
+    const policy = isText ? parseStsPolicy(Buffer.from(result.bytes).toString()) : null;
     if (policy === null) {
-      const why = end.kind === 'ok' ? 'not a valid policy' : end.detail;
+      const why = result.kind === 'ok' ? 'not a valid policy' : result.detail;
       if (kept.valid(domain)?.mode !== 'none') log.warn({ domain, why }, 'MTA-STS policy cannot be read');
-      ports.onFault?.(domain, faultTypeOf(end));
+      ports.onFault?.(domain, faultTypeOf(result));
       return null;
     }
     notBeforeMs.delete(domain);
@@ -89,13 +89,13 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
   return {
     async policyOf(domain) {
       if (!HOST_NAME.test(domain)) return null; // An address literal, or what would end the name in the URL.
-      let look = looks.get(domain);
-      if (look === undefined || now() - look.atMs >= LOOKED_UP_MS || now() < look.atMs) {
-        for (const [name, { atMs }] of looks) if (now() - atMs >= LOOKED_UP_MS) looks.delete(name);
-        look = { atMs: now(), policy: current(domain) };
-        looks.set(domain, look);
+      let lookup = lookups.get(domain);
+      if (lookup === undefined || now() - lookup.atMs >= LOOKUP_TTL_MS || now() < lookup.atMs) {
+        for (const [name, { atMs }] of lookups) if (now() - atMs >= LOOKUP_TTL_MS) lookups.delete(name);
+        lookup = { atMs: now(), policy: current(domain) };
+        lookups.set(domain, lookup);
       }
-      const policy = await look.policy;
+      const policy = await lookup.policy;
       return policy?.mode === 'none' ? null : policy;
     },
     async renew() {
@@ -114,7 +114,7 @@ function faultTypeOf(end: FetchResult): string {
   return isCertificate ? 'sts-webpki-invalid' : 'sts-policy-fetch-error';
 }
 
-const keptSchema = z.record(
+const storeSchema = z.record(
   z.string(),
   z.object({
     id: z.string(),
@@ -127,31 +127,31 @@ const keptSchema = z.record(
   }),
 );
 
-export type KeptPolicy = z.infer<typeof keptSchema>[string];
+export type StoredPolicy = z.infer<typeof storeSchema>[string];
 
-export interface KeptPolicies {
+export interface PolicyStore {
   /** Null: none, or its time is over. */
-  valid(domain: string): KeptPolicy | null;
-  put(domain: string, policy: KeptPolicy): void;
+  valid(domain: string): StoredPolicy | null;
+  put(domain: string, policy: StoredPolicy): void;
   /** Mail goes there. */
   use(domain: string): void;
-  all(): readonly [string, KeptPolicy][];
+  all(): readonly [string, StoredPolicy][];
 }
 
 /** MTA-STS policies on disk: they hold over restarts, until each one's time is over. */
-export function keptPolicies(path: string, now: () => number, log: Log): KeptPolicies {
-  const kept = new Map<string, KeptPolicy>(Object.entries(readKept(path, log)));
+export function openPolicyStore(path: string, now: () => number, log: Log): PolicyStore {
+  const kept = new Map<string, StoredPolicy>(Object.entries(readStore(path, log)));
 
-  function valid(domain: string): KeptPolicy | null {
+  function valid(domain: string): StoredPolicy | null {
     const known = kept.get(domain);
     return known && now() < known.fetchedAtMs + known.maxAgeS * 1000 ? known : null;
   }
 
-  function put(domain: string, policy: KeptPolicy): void {
+  function put(domain: string, policy: StoredPolicy): void {
     kept.delete(domain); // The newest last.
     kept.set(domain, policy);
     for (const [old] of kept) {
-      if (valid(old) !== null && kept.size <= KEPT_MAX) continue;
+      if (valid(old) !== null && kept.size <= POLICIES_MAX) continue;
       kept.delete(old);
     }
     try {
@@ -173,9 +173,9 @@ export function keptPolicies(path: string, now: () => number, log: Log): KeptPol
   };
 }
 
-function readKept(path: string, log: Log): Record<string, KeptPolicy> {
+function readStore(path: string, log: Log): Record<string, StoredPolicy> {
   try {
-    return keptSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    return storeSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
       log.warn('the kept MTA-STS policies cannot be read');

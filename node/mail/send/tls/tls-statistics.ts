@@ -5,8 +5,8 @@
 
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { faultTypeOf } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import type { TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { failureTypeOf } from '#node/mail/smtp-client/tls/tls-failure.ts';
+import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -23,7 +23,7 @@ import {
 } from '#node/storage/queue/tls-results.ts';
 
 const WRITE_MS = 60_000;
-const KEPT_DAYS = 30;
+const RETENTION_DAYS = 30;
 const DOMAINS_MAX = 20_000; // Some MB. The mails of the others leave as ever, uncounted.
 const POLICIES_MAX = 20; // Of one domain and day: who changes them more often hides something.
 const FAULTS_MAX = 50;
@@ -31,7 +31,7 @@ const FAULTS_MAX = 50;
 export interface TlsSession {
   /** That the mail is for. */
   readonly domain: string;
-  readonly demand: TlsDemand;
+  readonly demand: TlsRequirement;
   /** Of the mail server; empty: none was reached. */
   readonly host: string;
   readonly address: string;
@@ -41,14 +41,14 @@ export interface TlsSession {
   readonly fault: string | null;
 }
 
-export interface TlsTally {
+export interface TlsStatistics {
   note(session: TlsSession): void;
   /** The policy of a domain could not be had; `type` as in RFC 8460 §4.3.2.2. */
   noPolicy(domain: string, type: string): void;
   stop(): Promise<void>;
 }
 
-export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally {
+export function openTlsStatistics(layout: Layout, now: () => number, log: Log): TlsStatistics {
   let day = dayOf(now());
   let results = new Map(Object.entries(readTlsResults(layout, day)));
   let isChanged = false;
@@ -73,23 +73,23 @@ export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally 
   };
 
   /** What belongs to yesterday is written before today begins. */
-  async function turn(): Promise<void> {
+  async function rotate(): Promise<void> {
     await save();
     const today = dayOf(now());
     if (today === day) return;
     await save();
     day = today;
     results = new Map(Object.entries(readTlsResults(layout, day)));
-    for (const old of daysWithResults(layout).slice(0, -KEPT_DAYS)) rmSync(tlsResultsFile(layout, old));
+    for (const old of daysWithResults(layout).slice(0, -RETENTION_DAYS)) rmSync(tlsResultsFile(layout, old));
   }
 
-  function policyAt(domain: string, demand: TlsDemand): PolicyResults | null {
+  function policyAt(domain: string, requirement: TlsRequirement): PolicyResults | null {
     if (!results.has(domain) && results.size >= DOMAINS_MAX) return null;
     const all = results.get(domain) ?? [];
     results.set(domain, all);
-    const { type, domain: at, lines, hosts } = policyOf(domain, demand);
+    const { type, domain: at, lines, hosts } = policyOf(domain, requirement);
     const text = lines.join();
-    const same = all.find((one) => one.type === type && one.domain === at && one.lines.join() === text);
+    const same = all.find((item) => item.type === type && item.domain === at && item.lines.join() === text);
     if (same) return same;
     if (all.length >= POLICIES_MAX) return null;
     const fresh = { type, domain: at, lines, hosts, succeeded: 0, failed: 0, faults: [] };
@@ -99,24 +99,24 @@ export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally 
 
   function noteFault(policy: PolicyResults, fault: Omit<TlsFaultRow, 'sessions'>): void {
     const { type, code, host, address, from = '' } = fault;
-    const isSame = (one: TlsFaultRow): boolean =>
-      one.type === type && one.code === code && one.host === host && one.address === address;
+    const isSame = (item: TlsFaultRow): boolean =>
+      item.type === type && item.code === code && item.host === host && item.address === address;
     const same = policy.faults.find(isSame);
     if (same) same.sessions += 1;
     else if (policy.faults.length < FAULTS_MAX)
       policy.faults.push({ type, code, host, address, from, sessions: 1 });
   }
 
-  const jobs = startJobs(log, [{ name: 'save TLS statistics', intervalMs: WRITE_MS, run: turn }]);
+  const jobs = startJobs(log, [{ name: 'save TLS statistics', intervalMs: WRITE_MS, run: rotate }]);
   return {
-    note({ domain, demand, fault, ...where }) {
-      const policy = policyAt(domain, demand);
+    note({ domain, demand: requirement, fault, ...where }) {
+      const policy = policyAt(domain, requirement);
       if (policy === null) return;
       isChanged = true;
       if (fault === null) policy.succeeded += 1;
       else {
         policy.failed += 1;
-        noteFault(policy, { type: faultTypeOf(fault), code: fault, ...where });
+        noteFault(policy, { type: failureTypeOf(fault), code: fault, ...where });
       }
     },
     noPolicy(domain, type) {
@@ -127,7 +127,7 @@ export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally 
     },
     async stop() {
       await jobs.stop();
-      await turn();
+      await rotate();
     },
   };
 }
@@ -135,11 +135,16 @@ export function tlsTally(layout: Layout, now: () => number, log: Log): TlsTally 
 type Policy = Pick<PolicyResults, 'type' | 'domain' | 'lines' | 'hosts'>;
 
 /** RFC 8460 §4.5, §1.1 */
-function policyOf(domain: string, demand: TlsDemand): Policy {
-  if (demand.kind === 'dane')
-    return { type: 'tlsa', domain: demand.host, lines: demand.records.map(textOf).sort(), hosts: [] };
-  if (demand.kind === 'none') return { type: 'no-policy-found', domain, lines: [], hosts: [] };
-  const { mode, maxAgeS, mx } = demand.policy;
+function policyOf(domain: string, requirement: TlsRequirement): Policy {
+  if (requirement.kind === 'dane')
+    return {
+      type: 'tlsa',
+      domain: requirement.host,
+      lines: requirement.records.map(textOf).sort(),
+      hosts: [],
+    };
+  if (requirement.kind === 'none') return { type: 'no-policy-found', domain, lines: [], hosts: [] };
+  const { mode, maxAgeS, mx } = requirement.policy;
   const lines = [
     'version: STSv1',
     `mode: ${mode}`,

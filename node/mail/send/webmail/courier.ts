@@ -5,6 +5,8 @@
  * A post goes through `waits` → `taken` on this gateway and stays at its server until then, so that a crash at any moment repeats a step
  * and loses nothing.
  */
+
+import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -17,11 +19,10 @@ import {
   type WebmailServerState,
   type WebmailState,
 } from '#node/storage/queue/webmail-state.ts';
-import { type Followed, followServer } from './follow-server.ts';
+import { type FollowedServer, followServer } from './follow-server.ts';
 import { endedPost, openPostsFolder } from './posts-folder.ts';
-import { copier } from './replicator.ts';
-import type { DialServer, LineFault } from './server-client.ts';
-import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
+import { createReplicator } from './replicator.ts';
+import type { DialServer, ServerError } from './server-client.ts';
 
 const FREE_DIGITS = 2; // The disk of a server is never quite still; that is no news.
 
@@ -33,7 +34,7 @@ export interface CourierPorts {
   /** Tells the names in a folder, again and again, until it is stopped. */
   readonly watch: (
     folder: string,
-    tell: (file: string) => void,
+    onFile: (file: string) => void,
     log: Log,
   ) => Promise<{ readonly stop: () => void }>;
   readonly now: () => number;
@@ -49,7 +50,7 @@ export interface Courier {
 }
 
 interface Server {
-  readonly followed: Followed;
+  readonly followed: FollowedServer;
   /** The posts that it had when it answered last; null: it does not answer. */
   listed: ReadonlySet<string> | null;
 }
@@ -61,7 +62,7 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
   const states = new Map<string, Omit<WebmailServerState, 'behindSinceMs'>>();
   let refusedPosts = 0;
   let written = readTextIfExists(layout.webmailState) ?? '';
-  const copies = copier({ gateway, now, onChange: () => write(), log });
+  const copies = createReplicator({ gateway, now, onChange: () => write(), log });
   const stopping = new Set<Promise<void>>();
 
   function write(): void {
@@ -77,30 +78,30 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     written = text;
   }
 
-  function heard(server: Server, news: PollResponse): void {
-    const { line } = server.followed;
-    const { name } = line.way;
+  function onResponse(server: Server, response: PollResponse): void {
+    const { line: client } = server.followed;
+    const { name } = client.way;
     const isBack = server.listed === null;
     const before = states.get(name);
-    server.listed = new Set(news.posts.map((post) => post.name));
-    const { freeBytes, freeBytesMin } = news.counts;
-    const problem = problemOf(news);
+    server.listed = new Set(response.posts.map((post) => post.name));
+    const { freeBytes, freeBytesMin } = response.counts;
+    const problem = problemOf(response);
     const isOld = problem && before?.problem?.kind === problem.kind;
     states.set(name, {
       name,
       problem: problem && { ...problem, sinceMs: isOld ? (before.problem?.sinceMs ?? now()) : now() },
       seenAtMs: isBack ? now() : (before?.seenAtMs ?? now()),
-      counts: { ...news.counts, freeBytes: Number(freeBytes.toPrecision(FREE_DIGITS)), freeBytesMin },
+      counts: { ...response.counts, freeBytes: Number(freeBytes.toPrecision(FREE_DIGITS)), freeBytesMin },
     });
     const all = [...servers.values()];
     if (all.every(({ listed }) => listed !== null))
       refusedPosts = posts.tidy((post) => all.some(({ listed }) => listed?.has(post)), now());
     write();
-    copies.heard(line, news);
+    copies.onResults(client, response);
     if (isBack) onBack(name);
   }
 
-  function failed(server: Server, { kind, message }: LineFault): void {
+  function failed(server: Server, { kind, message }: ServerError): void {
     const { name } = server.followed.line.way;
     const before = states.get(name);
     const isNew = before?.problem?.kind !== kind;
@@ -119,16 +120,16 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
     write();
   }
 
-  function follow(way: WebmailRoute, file: WebmailFile): void {
+  function follow(route: WebmailRoute, file: WebmailFile): void {
     const server: Server = {
       listed: null,
-      followed: followServer(way, file, {
+      followed: followServer(route, file, {
         ...{ gateway, posts, dial, log },
-        onNews: (news) => heard(server, news),
+        onNews: (response) => onResponse(server, response),
         onFault: (fault) => failed(server, fault),
       }),
     };
-    servers.set(way.name, server);
+    servers.set(route.name, server);
   }
 
   function leave(name: string): void {
@@ -152,13 +153,13 @@ export async function startCourier(ports: CourierPorts): Promise<Courier> {
 
   return {
     update(file) {
-      const ways = new Map((file?.servers ?? []).map((way) => [way.name, way]));
+      const routes = new Map((file?.servers ?? []).map((route) => [route.name, route]));
       for (const [name, { followed }] of servers)
-        if (JSON.stringify(ways.get(name)) !== JSON.stringify(followed.line.way)) leave(name);
-      for (const way of ways.values()) {
-        const known = servers.get(way.name);
+        if (JSON.stringify(routes.get(name)) !== JSON.stringify(followed.line.way)) leave(name);
+      for (const route of routes.values()) {
+        const known = servers.get(route.name);
         if (known) known.followed.tell(file as WebmailFile);
-        else follow(way, file as WebmailFile);
+        else follow(route, file as WebmailFile);
       }
       write();
     },

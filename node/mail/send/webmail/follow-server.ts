@@ -8,48 +8,48 @@ import { type PollResponse, pollResponseSchema } from '#node/partners/webmail/pr
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import type { PostsFolder } from './posts-folder.ts';
-import { type DialServer, LineFault, type ServerLine, serverLine } from './server-client.ts';
+import { type DialServer, type ServerClient, ServerError, serverClient } from './server-client.ts';
 
-const AGAIN_MS = 1000;
-const AGAIN_MS_MAX = 30_000;
+const RETRY_MIN_MS = 1000;
+const RETRY_MAX_MS = 30_000;
 
-type Told = Pick<WebmailFile, 'settings'>;
+type SharedState = Pick<WebmailFile, 'settings'>;
 
 export interface FollowPorts {
   /** Names this gateway. */
   readonly gateway: string;
   readonly posts: PostsFolder;
   readonly dial: DialServer;
-  readonly onNews: (news: PollResponse) => void;
-  readonly onFault: (fault: LineFault) => void;
+  readonly onNews: (response: PollResponse) => void;
+  readonly onFault: (fault: ServerError) => void;
   readonly log: Log;
 }
 
-export interface Followed {
-  readonly line: ServerLine;
+export interface FollowedServer {
+  readonly line: ServerClient;
   /** What it has to know has changed. */
-  tell(told: Told): void;
+  tell(shared: SharedState): void;
   /** The mail line is done with this post. */
   ended(name: string): void;
   stop(): Promise<void>;
 }
 
-export function followServer(way: WebmailRoute, first: Told, ports: FollowPorts): Followed {
+export function followServer(route: WebmailRoute, first: SharedState, ports: FollowPorts): FollowedServer {
   const { gateway, posts, dial, onNews, onFault, log } = ports;
-  const line = serverLine(way, dial);
-  let told = first;
+  const client = serverClient(route, dial);
+  let shared = first;
   /** What it knows; null: it has to be told anew. */
-  let known: Told | null = null;
+  let known: SharedState | null = null;
   /** Posts that it knows to be here. */
   const kept = new Set<string>();
   let stopped = false;
   let wake = (): void => {};
 
-  async function introduce(): Promise<void> {
-    const next = told;
+  async function register(): Promise<void> {
+    const next = shared;
     if (known === null)
-      await line.tell('POST', '/pair', { secret: way.secret, owner: ownerOf(next.settings) });
-    if (!isSame(known?.settings, next.settings)) await line.tell('PUT', '/settings', next.settings);
+      await client.tell('POST', '/pair', { secret: route.secret, owner: ownerOf(next.settings) });
+    if (!isSame(known?.settings, next.settings)) await client.tell('PUT', '/settings', next.settings);
     known = next;
   }
 
@@ -57,15 +57,15 @@ export function followServer(way: WebmailRoute, first: Told, ports: FollowPorts)
     const state = posts.stateOf(name);
     const path = `/posts/${name}`;
     if (state === 'taken' || state === 'refused') {
-      await line.tell('DELETE', path);
+      await client.tell('DELETE', path);
       kept.delete(name);
       posts.done(name);
       return;
     }
     if (state === 'absent') {
-      const found = await line
+      const found = await client
         .fetch(`${path}?gateway=${encodeURIComponent(gateway)}`)
-        .catch((error: LineFault) => {
+        .catch((error: ServerError) => {
           if (error.status === 404) return null; // With another gateway.
           throw error;
         });
@@ -73,7 +73,7 @@ export function followServer(way: WebmailRoute, first: Told, ports: FollowPorts)
       await posts.save(name, found.octets);
     }
     if (kept.has(name)) return;
-    await line.tell('PUT', path);
+    await client.tell('PUT', path);
     kept.add(name);
   }
 
@@ -81,36 +81,36 @@ export function followServer(way: WebmailRoute, first: Told, ports: FollowPorts)
     for (const { name } of listed) {
       if (stopped) return;
       await take(name).catch((error: Error) => {
-        if (error instanceof LineFault && error.kind !== 'other') throw error;
-        log.error({ server: way.name, name, error: error.message }, 'what a partner wrote was not fetched');
+        if (error instanceof ServerError && error.kind !== 'other') throw error;
+        log.error({ server: route.name, name, error: error.message }, 'what a partner wrote was not fetched');
       });
     }
   }
 
-  async function stayInTouch(onAnswer: () => void): Promise<void> {
+  async function pollServer(onAnswer: () => void): Promise<void> {
     for (let mark = ''; !stopped; ) {
-      if (known !== told) await introduce();
+      if (known !== shared) await register();
       const query = new URLSearchParams({ gateway, mark });
-      const news = await line.ask('GET', `/news?${query}`, pollResponseSchema);
+      const response = await client.ask('GET', `/news?${query}`, pollResponseSchema);
       if (stopped) return;
       onAnswer();
-      mark = news.mark;
-      onNews(news);
-      await takeAll(news);
+      mark = response.mark;
+      onNews(response);
+      await takeAll(response);
     }
   }
 
   async function run(): Promise<void> {
-    let waitMs = AGAIN_MS;
+    let waitMs = RETRY_MIN_MS;
     while (!stopped) {
       try {
-        await stayInTouch(() => {
-          waitMs = AGAIN_MS;
+        await pollServer(() => {
+          waitMs = RETRY_MIN_MS;
         });
       } catch (error) {
         if (stopped) return;
         known = null;
-        onFault(error instanceof LineFault ? error : new LineFault('other', (error as Error).message));
+        onFault(error instanceof ServerError ? error : new ServerError('other', (error as Error).message));
         await new Promise<void>((resolve) => {
           const timer = setTimeout(resolve, waitMs);
           wake = () => {
@@ -118,7 +118,7 @@ export function followServer(way: WebmailRoute, first: Told, ports: FollowPorts)
             resolve();
           };
         });
-        waitMs = Math.min(2 * waitMs, AGAIN_MS_MAX);
+        waitMs = Math.min(2 * waitMs, RETRY_MAX_MS);
       }
     }
   }
@@ -126,26 +126,26 @@ export function followServer(way: WebmailRoute, first: Told, ports: FollowPorts)
   const running = run();
   const beside = (what: () => Promise<void>): void => {
     what()
-      .catch(() => wait(AGAIN_MS).then(what))
+      .catch(() => wait(RETRY_MIN_MS).then(what))
       .catch(() => {}); // The next question for news fails, too, and says why.
   };
   return {
-    line,
+    line: client,
     tell(next) {
-      told = next;
-      if (known !== null) beside(introduce);
+      shared = next;
+      if (known !== null) beside(register);
     },
     ended: (name) => beside(() => take(name)),
     async stop() {
       stopped = true;
       wake();
-      line.close();
+      client.close();
       await running;
     },
   };
 }
 
-const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
+const isSame = (item: unknown, other: unknown): boolean => JSON.stringify(item) === JSON.stringify(other);
 
 /** The same on all gateways of a cluster, and of no use to anybody. */
 const ownerOf = (settings: object): string =>

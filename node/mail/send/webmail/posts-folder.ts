@@ -40,12 +40,12 @@ export async function openPostsFolder(folder: string): Promise<PostsFolder> {
     if (file.endsWith('.tmp')) rmSync(join(folder, file), { force: true });
   const sync = await FolderSync.open(folder);
   const at = (name: string, end = ''): string => join(folder, `${name}${SUFFIX}${end}`);
-  const isThere = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
+  const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
   return {
     stateOf(name) {
-      if (isThere(at(name, '.taken'))) return 'taken';
-      if (isThere(at(name, '.refused'))) return 'refused';
-      return isThere(at(name)) ? 'waits' : 'absent';
+      if (exists(at(name, '.taken'))) return 'taken';
+      if (exists(at(name, '.refused'))) return 'refused';
+      return exists(at(name)) ? 'waits' : 'absent';
     },
     async save(name, octets) {
       const draft = at(name, '.tmp');

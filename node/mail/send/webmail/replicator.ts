@@ -3,36 +3,36 @@
 import { z } from 'zod';
 import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { LineFault, type ServerLine } from './server-client.ts';
+import { type ServerClient, ServerError } from './server-client.ts';
 
-const AT_ONCE = 4;
+const CONCURRENCY = 4;
 
 const PAUSE_MS = 2000; // Mails come to each server by themselves: most rows are the same already.
 const AFTER_FAULT_MS = 15_000;
 const LONG_MS = 10_000; // Of a copy that operators are told of.
 
-export interface Copier {
+export interface Replicator {
   /** What a server has said last. */
-  heard(line: ServerLine, news: PollResponse): void;
+  onResults(client: ServerClient, response: PollResponse): void;
   /** It does not answer, or is not one of ours any more. */
   away(name: string): void;
   behindSinceMs(name: string): number | null;
   stop(): Promise<void>;
 }
 
-interface Here {
-  readonly line: ServerLine;
+interface OnlineServer {
+  readonly line: ServerClient;
   readonly news: PollResponse;
 }
 
-export function copier(ports: {
+export function createReplicator(ports: {
   readonly gateway: string;
   readonly now: () => number;
   readonly onChange: () => void;
   readonly log: Log;
-}): Copier {
+}): Replicator {
   const { gateway, now, onChange, log } = ports;
-  const here = new Map<string, Here>();
+  const online = new Map<string, OnlineServer>();
   /** `from to` → the change of `from` that `to` has. */
   const done = new Map<string, string>();
   /** The same, of failed sign-ins. */
@@ -43,25 +43,25 @@ export function copier(ports: {
   let isWaiting = false;
   let stopped = false;
 
-  const stand = ({ news }: Here): string => `${news.store} ${news.last}`;
-  const pairOf = (from: Here, to: Here): string =>
+  const versionOf = ({ news: response }: OnlineServer): string => `${response.store} ${response.last}`;
+  const pairOf = (from: OnlineServer, to: OnlineServer): string =>
     `${from.line.way.name} ${to.line.way.name} ${to.news.store}`;
-  const open = (): [Here, Here][] =>
-    [...here.values()].flatMap((from) =>
-      [...here.values()]
-        .filter((to) => to !== from && (done.get(pairOf(from, to)) !== stand(from) || to.news.lost > 0))
-        .map((to): [Here, Here] => [from, to]),
+  const open = (): [OnlineServer, OnlineServer][] =>
+    [...online.values()].flatMap((from) =>
+      [...online.values()]
+        .filter((to) => to !== from && (done.get(pairOf(from, to)) !== versionOf(from) || to.news.lost > 0))
+        .map((to): [OnlineServer, OnlineServer] => [from, to]),
     );
 
-  function lacks(name: string): void {
+  function markBehind(name: string): void {
     if (behind.has(name)) return;
     behind.set(name, now());
     onChange();
   }
 
-  async function copy(from: Here, to: Here): Promise<void> {
+  async function copy(from: OnlineServer, to: OnlineServer): Promise<void> {
     const { name } = to.line.way;
-    const slow = setTimeout(lacks, LONG_MS, name);
+    const slow = setTimeout(markBehind, LONG_MS, name);
     try {
       if (to.news.lost > 0) await replaceLost(from.line, to.line);
       const { isOurs, last } = await copyMailboxes(from.line, to.line, gateway);
@@ -72,7 +72,7 @@ export function copier(ports: {
       const { message } = error as Error;
       if (!behind.has(name))
         log.warn({ from: from.line.way.name, to: name, error: message }, 'mailboxes not copied');
-      lacks(name);
+      markBehind(name);
       throw error;
     } finally {
       clearTimeout(slow);
@@ -80,7 +80,7 @@ export function copier(ports: {
   }
 
   /** Behind the mailboxes, and never in their way. */
-  async function copyFailures(from: Here, to: Here): Promise<void> {
+  async function copyFailures(from: OnlineServer, to: OnlineServer): Promise<void> {
     const pair = pairOf(from, to);
     const mark = failedMarks.get(pair) ?? '';
     const next = await copyFailedSignIns(from.line, to.line, mark).catch((error: Error) => {
@@ -90,7 +90,7 @@ export function copier(ports: {
     failedMarks.set(pair, next);
   }
 
-  async function turn(): Promise<number> {
+  async function copyAll(): Promise<number> {
     let pauseMs = PAUSE_MS;
     for (const [from, to] of open()) {
       if (stopped) return 0;
@@ -101,30 +101,30 @@ export function copier(ports: {
     return pauseMs;
   }
 
-  function look(): void {
+  function schedule(): void {
     if (isWaiting || stopped || open().length === 0) return;
     isWaiting = true;
-    running = turn().then((pauseMs) => {
-      timer = setTimeout(goOn, pauseMs);
+    running = copyAll().then((pauseMs) => {
+      timer = setTimeout(resume, pauseMs);
     });
   }
 
-  function goOn(): void {
+  function resume(): void {
     clearTimeout(timer);
     timer = undefined;
     isWaiting = false;
-    look();
+    schedule();
   }
 
   return {
-    heard(line, news) {
-      const isBack = !here.has(line.way.name);
-      here.set(line.way.name, { line, news });
+    onResults(client, response) {
+      const isBack = !online.has(client.way.name);
+      online.set(client.way.name, { line: client, news: response });
       if (isBack && timer)
-        goOn(); // What it was waited for may be over.
-      else look();
+        resume(); // What it was waited for may be over.
+      else schedule();
     },
-    away: (name) => void here.delete(name),
+    away: (name) => void online.delete(name),
     behindSinceMs: (name) => behind.get(name) ?? null,
     async stop() {
       stopped = true;
@@ -160,7 +160,7 @@ interface CopiedUntil {
  * order, so that a turn that breaks off, or is done by two gateways, harms nothing.
  * `holder`: names this gateway. Rejects with `LineFault`.
  */
-async function copyMailboxes(from: ServerLine, to: ServerLine, holder: string): Promise<CopiedUntil> {
+async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopiedUntil> {
   const ask = () => from.ask('POST', '/copying', copyingSchema, { holder });
   const { granted, store, last } = await ask();
   if (!granted) return { isOurs: false, last };
@@ -185,7 +185,7 @@ async function copyMailboxes(from: ServerLine, to: ServerLine, holder: string): 
  * Whoever guesses passwords is to have as many tries with two servers as with one. `mark`: what this gave the last time. Rejects with
  * `LineFault`.
  */
-async function copyFailedSignIns(from: ServerLine, to: ServerLine, mark: string): Promise<string> {
+async function copyFailedSignIns(from: ServerClient, to: ServerClient, mark: string): Promise<string> {
   const path = `/failed-sign-ins?after=${encodeURIComponent(mark)}`;
   const { mark: next, failures, right } = await from.ask('GET', path, failedSchema);
   if (failures.length > 0 || Object.keys(right).length > 0)
@@ -194,27 +194,27 @@ async function copyFailedSignIns(from: ServerLine, to: ServerLine, mark: string)
 }
 
 /** Octets that are gone from the disk of `to` and that `from` still has. */
-async function replaceLost(from: ServerLine, to: ServerLine): Promise<void> {
+async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> {
   const { rows } = await to.ask('GET', '/lost', lostSchema);
   await each(rows, (row) => copyOctets(from, to, row));
 }
 
-async function copyRows(from: ServerLine, to: ServerLine, rows: readonly Row[]): Promise<void> {
+async function copyRows(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
   const { wanted } = await to.ask('POST', '/rows', wantedSchema, { rows });
-  const asked = new Set(wanted);
+  const wantedKeys = new Set(wanted);
   await each(
-    rows.filter(({ key }) => asked.has(key)),
+    rows.filter(({ key }) => wantedKeys.has(key)),
     (row) => copyOctets(from, to, row),
   );
 }
 
-async function copyOctets(from: ServerLine, to: ServerLine, { key, row }: Row): Promise<void> {
+async function copyOctets(from: ServerClient, to: ServerClient, { key, row }: Row): Promise<void> {
   const path = key.replace(/^item\//, '/items/');
   try {
     const content = await from.fetch(path);
     await to.give(`${path}?row=${encodeURIComponent(JSON.stringify(row))}`, content);
   } catch (error) {
-    if (error instanceof LineFault && error.status === 404) return; // Gone meanwhile: its row says so in the next turn.
+    if (error instanceof ServerError && error.status === 404) return; // Gone meanwhile: its row says so in the next turn.
     throw error;
   }
 }
@@ -224,5 +224,5 @@ async function each(rows: readonly Row[], run: (row: Row) => Promise<void>): Pro
   const next = async (): Promise<void> => {
     for (let row = left.shift(); row; row = left.shift()) await run(row);
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, next));
+  await Promise.all(Array.from({ length: CONCURRENCY }, next));
 }

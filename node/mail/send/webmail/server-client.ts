@@ -4,18 +4,18 @@
  * Errors: `LineFault`, whose kind says what an operator can do. Nothing that the server says is believed beyond its form.
  */
 
-import { Agent, request, type IncomingMessage } from 'node:http';
-import { AnotherServer, securedSocket } from './webmail-tls.ts';
-import { TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
+import { Agent, type IncomingMessage, request } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { type Readable } from 'node:stream';
-import { type Socket } from 'node:net';
-import { type TLSSocket } from 'node:tls';
-import { type WebmailProblem, type WebmailRoute } from '#node/storage/queue/webmail-state.ts';
-import { type ZodType } from 'zod';
+import type { TLSSocket } from 'node:tls';
+import type { ZodType } from 'zod';
+import { TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
+import type { WebmailProblem, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
+import { securedSocket, WrongServerError } from './webmail-tls.ts';
 
 const CONNECT_MS = 10_000;
-const ANSWER_MS = 40_000; // Without an octet; a question for news waits 25 s.
+const RESPONSE_TIMEOUT_MS = 40_000; // Without an octet; a question for news waits 25 s.
 /** A kept connection that its server has ended. */
 const STALE = new Set(['ECONNRESET', 'EPIPE']);
 const JSON_BYTES_MAX = 32 * 1024 * 1024;
@@ -28,7 +28,7 @@ export type DialServer = (
   options: { readonly connectTimeoutMs: number; readonly avoid: readonly string[] },
 ) => Promise<{ readonly socket: Socket; readonly server: string }>;
 
-export class LineFault extends Error {
+export class ServerError extends Error {
   readonly kind: WebmailProblem;
   readonly status: number;
   constructor(kind: WebmailProblem, text: string, status = 0) {
@@ -47,23 +47,23 @@ export interface Octets {
   readonly sizeBytes: number;
 }
 
-export interface ServerLine {
+export interface ServerClient {
   readonly way: WebmailRoute;
   /** `told`: JSON. */
-  tell(method: Method, path: string, told?: object): Promise<void>;
-  ask<T>(method: Method, path: string, form: ZodType<T>, told?: object): Promise<T>;
+  tell(method: Method, path: string, body?: object): Promise<void>;
+  ask<T>(method: Method, path: string, form: ZodType<T>, body?: object): Promise<T>;
   /** To be read to its end, or destroyed. */
   fetch(path: string): Promise<Octets>;
   give(path: string, content: Octets): Promise<void>;
   close(): void;
 }
 
-export function serverLine(way: WebmailRoute, dial: DialServer): ServerLine {
+export function serverClient(route: WebmailRoute, dial: DialServer): ServerClient {
   // Without a limit of its own: what waits in its queue would wait for ever when a connection fails.
   const agent = new Agent({ keepAlive: true });
   let isClosed = false;
   agent.createConnection = (_options, callback) => {
-    connected(way, dial).then(
+    connected(route, dial).then(
       (socket) => callback?.(null, socket),
       (error: Error) => callback?.(error, undefined as never),
     );
@@ -73,58 +73,58 @@ export function serverLine(way: WebmailRoute, dial: DialServer): ServerLine {
   function put(method: Method, path: string, content: Buffer | Octets | null): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const headers = { [TIME_HEADER]: Date.now() };
-      const asked = request({ agent, method, path, headers, timeout: ANSWER_MS });
-      asked.once('response', resolve);
-      asked.on('error', (error: Error) => {
-        const isOld = !isClosed && asked.reusedSocket && (content === null || Buffer.isBuffer(content));
+      const httpRequest = request({ agent, method, path, headers, timeout: RESPONSE_TIMEOUT_MS });
+      httpRequest.once('response', resolve);
+      httpRequest.on('error', (error: Error) => {
+        const isOld = !isClosed && httpRequest.reusedSocket && (content === null || Buffer.isBuffer(content));
         // The server has ended the kept connection just now.
         if (isOld && STALE.has((error as NodeJS.ErrnoException).code ?? ''))
           put(method, path, content).then(resolve, reject);
-        else reject(error instanceof LineFault ? error : new LineFault('away', error.message));
+        else reject(error instanceof ServerError ? error : new ServerError('away', error.message));
       });
-      asked.once('timeout', () => asked.destroy(new Error('no answer in time')));
-      if (content === null) asked.end();
+      httpRequest.once('timeout', () => httpRequest.destroy(new Error('no answer in time')));
+      if (content === null) httpRequest.end();
       else if (Buffer.isBuffer(content)) {
-        asked.setHeader('content-type', 'application/json');
-        asked.end(content);
+        httpRequest.setHeader('content-type', 'application/json');
+        httpRequest.end(content);
       } else {
-        asked.setHeader('content-type', 'application/octet-stream');
-        asked.setHeader('content-length', content.sizeBytes);
-        pipeline(content.octets, asked).catch((error: Error) => asked.destroy(error));
+        httpRequest.setHeader('content-type', 'application/octet-stream');
+        httpRequest.setHeader('content-length', content.sizeBytes);
+        pipeline(content.octets, httpRequest).catch((error: Error) => httpRequest.destroy(error));
       }
     });
   }
 
-  async function answered(asked: Promise<IncomingMessage>): Promise<IncomingMessage> {
-    const answer = await asked;
-    const { statusCode = 0 } = answer;
-    if (statusCode === 200 || statusCode === 204) return answer;
-    const text = (await textOf(answer, JSON_BYTES_MAX)).trim().slice(0, FAULT_CHARS_MAX);
-    throw new LineFault(KINDS[statusCode] ?? 'other', text || `it says ${statusCode}`, statusCode);
+  async function checked(httpRequest: Promise<IncomingMessage>): Promise<IncomingMessage> {
+    const result = await httpRequest;
+    const { statusCode = 0 } = result;
+    if (statusCode === 200 || statusCode === 204) return result;
+    const text = (await textOf(result, JSON_BYTES_MAX)).trim().slice(0, FAULT_CHARS_MAX);
+    throw new ServerError(KINDS[statusCode] ?? 'other', text || `it says ${statusCode}`, statusCode);
   }
 
-  const jsonOf = (told?: object): Buffer | null =>
-    told === undefined ? null : Buffer.from(JSON.stringify(told));
+  const jsonOf = (body?: object): Buffer | null =>
+    body === undefined ? null : Buffer.from(JSON.stringify(body));
 
   return {
-    way,
-    async tell(method, path, told) {
-      (await answered(put(method, path, jsonOf(told)))).resume();
+    way: route,
+    async tell(method, path, body) {
+      (await checked(put(method, path, jsonOf(body)))).resume();
     },
-    async ask(method, path, form, told) {
-      const text = await textOf(await answered(put(method, path, jsonOf(told))), JSON_BYTES_MAX);
+    async ask(method, path, form, body) {
+      const text = await textOf(await checked(put(method, path, jsonOf(body))), JSON_BYTES_MAX);
       try {
         return form.parse(JSON.parse(text));
       } catch {
-        throw new LineFault('other', 'its answer cannot be understood');
+        throw new ServerError('other', 'its answer cannot be understood');
       }
     },
     async fetch(path) {
-      const octets = await answered(put('GET', path, null));
+      const octets = await checked(put('GET', path, null));
       return { octets, sizeBytes: Number(octets.headers['content-length'] ?? 0) };
     },
     async give(path, content) {
-      (await answered(put('PUT', path, content))).resume();
+      (await checked(put('PUT', path, content))).resume();
     },
     close() {
       isClosed = true;
@@ -134,36 +134,39 @@ export function serverLine(way: WebmailRoute, dial: DialServer): ServerLine {
 }
 
 /** At the first of its addresses where the right server answers. */
-async function connected(way: WebmailRoute, dial: DialServer): Promise<TLSSocket> {
+async function connected(route: WebmailRoute, dial: DialServer): Promise<TLSSocket> {
   const avoid: string[] = [];
-  let fault: LineFault | null = null;
+  let fault: ServerError | null = null;
   for (;;) {
-    const { socket, server } = await dial(way.host, way.port, {
+    const { socket, server } = await dial(route.host, route.port, {
       connectTimeoutMs: CONNECT_MS,
       avoid,
     }).catch((error: Error) => {
-      throw fault ?? new LineFault('away', error.message);
+      throw fault ?? new ServerError('away', error.message);
     });
     try {
-      return await securedSocket(socket, way, CONNECT_MS);
+      return await securedSocket(socket, route, CONNECT_MS);
     } catch (error) {
-      fault = new LineFault(error instanceof AnotherServer ? 'another' : 'away', (error as Error).message);
+      fault = new ServerError(
+        error instanceof WrongServerError ? 'another' : 'away',
+        (error as Error).message,
+      );
       avoid.push(server);
     }
   }
 }
 
-async function textOf(answer: IncomingMessage, bytesMax: number): Promise<string> {
+async function textOf(result: IncomingMessage, bytesMax: number): Promise<string> {
   const pieces: Buffer[] = [];
   let bytes = 0;
   try {
-    for await (const piece of answer as AsyncIterable<Buffer>) {
+    for await (const piece of result as AsyncIterable<Buffer>) {
       bytes += piece.length;
-      if (bytes > bytesMax) throw new LineFault('other', 'its answer is too long');
+      if (bytes > bytesMax) throw new ServerError('other', 'its answer is too long');
       pieces.push(piece);
     }
   } catch (error) {
-    throw error instanceof LineFault ? error : new LineFault('away', (error as Error).message);
+    throw error instanceof ServerError ? error : new ServerError('away', (error as Error).message);
   }
   return Buffer.concat(pieces).toString('utf8');
 }

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
 
-export class AnotherServer extends Error {}
+export class WrongServerError extends Error {}
 
 const optionsOf = ({ identity }: WebmailTls): ConnectionOptions => ({
   cert: identity.certificate,
@@ -15,7 +15,7 @@ const optionsOf = ({ identity }: WebmailTls): ConnectionOptions => ({
 });
 
 /** Rejects when it takes longer, or when somebody else answers; the socket is closed then. */
-export function securedSocket(socket: Socket, tls: WebmailTls, limitMs: number): Promise<TLSSocket> {
+export function securedSocket(socket: Socket, tls: WebmailTls, timeoutMs: number): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const secured = connect({ socket, ...optionsOf(tls) });
     const fail = (error: Error): void => {
@@ -23,7 +23,7 @@ export function securedSocket(socket: Socket, tls: WebmailTls, limitMs: number):
       secured.destroy();
       reject(error);
     };
-    const timer = setTimeout(() => fail(new Error('no end of the TLS handshake in time')), limitMs);
+    const timer = setTimeout(() => fail(new Error('no end of the TLS handshake in time')), timeoutMs);
     secured.once('error', fail);
     secured.once('close', () => fail(new Error('closed in the TLS handshake')));
     secured.once('secureConnect', () => {
@@ -31,7 +31,7 @@ export function securedSocket(socket: Socket, tls: WebmailTls, limitMs: number):
       const found = createHash('sha256')
         .update(raw ?? Buffer.alloc(0))
         .digest('hex');
-      if (found !== tls.fingerprint) return fail(new AnotherServer('another server answers there'));
+      if (found !== tls.fingerprint) return fail(new WrongServerError('another server answers there'));
       clearTimeout(timer);
       secured.removeAllListeners('close');
       secured.off('error', fail);

@@ -29,6 +29,6 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** `code`: as OpenSSL and Node name it, or one of ours. */
-export function faultTypeOf(code: string): string {
+export function failureTypeOf(code: string): string {
   return TYPES[code] ?? (/^UNABLE_TO_/.test(code) ? 'certificate-not-trusted' : 'validation-failure');
 }

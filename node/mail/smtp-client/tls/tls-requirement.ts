@@ -17,7 +17,7 @@ export const MODERN = {
     'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM',
 } as const;
 
-export interface DaneDemand {
+export interface DaneRequirement {
   readonly kind: 'dane';
   /** What the zone publishes for this server, never empty. */
   readonly records: readonly Tlsa[];
@@ -29,28 +29,28 @@ export interface DaneDemand {
   readonly names: readonly string[];
 }
 
-export type TlsDemand =
+export type TlsRequirement =
   | { readonly kind: 'none' }
   /** In the mode `testing` nothing is refused for it. */
   | { readonly kind: 'mta-sts'; readonly policy: StsPolicy }
-  | DaneDemand;
+  | DaneRequirement;
 
-export const NO_DEMAND: TlsDemand = { kind: 'none' };
+export const NO_REQUIREMENT: TlsRequirement = { kind: 'none' };
 
 /** By what the certificate of the other side is known to be the right one; the first two also prove that its name is. */
 export type Proof = 'dane' | 'mta-sts' | 'certificate';
 
 /** The level of a connection: a demand never lowers that of the route. */
-export function levelFor(demand: TlsDemand, route: TlsLevel): TlsLevel {
-  if (demand.kind === 'mta-sts' && demand.policy.mode === 'enforce') return 'verified';
-  if (demand.kind === 'dane' && route !== 'verified') return 'mandatory';
+export function levelFor(requirement: TlsRequirement, route: TlsLevel): TlsLevel {
+  if (requirement.kind === 'mta-sts' && requirement.policy.mode === 'enforce') return 'verified';
+  if (requirement.kind === 'dane' && route !== 'verified') return 'mandatory';
   return route;
 }
 
 /** Of a connection that was made at this level, with everything that it demands. */
-export function proofOf(demand: TlsDemand, level: TlsLevel): Proof | null {
-  if (demand.kind === 'dane' && demand.usable.length > 0) return 'dane';
-  if (demand.kind === 'mta-sts' && demand.policy.mode === 'enforce') return 'mta-sts';
+export function proofOf(requirement: TlsRequirement, level: TlsLevel): Proof | null {
+  if (requirement.kind === 'dane' && requirement.usable.length > 0) return 'dane';
+  if (requirement.kind === 'mta-sts' && requirement.policy.mode === 'enforce') return 'mta-sts';
   return level === 'verified' ? 'certificate' : null;
 }
 
@@ -64,7 +64,7 @@ export type TlsOptionsOf = (level: TlsLevel) => ConnectionOptions;
  */
 export function tlsLevels(caFile: string | null): TlsOptionsOf {
   const own = caFile === null ? [] : [readPemFile(caFile)];
-  const made = new Map<TlsLevel, ConnectionOptions>();
+  const result = new Map<TlsLevel, ConnectionOptions>();
 
   function make(level: TlsLevel): ConnectionOptions {
     if (level === 'none') return {};
@@ -78,8 +78,8 @@ export function tlsLevels(caFile: string | null): TlsOptionsOf {
   }
 
   return (level) => {
-    const options = made.get(level) ?? make(level);
-    made.set(level, options);
+    const options = result.get(level) ?? make(level);
+    result.set(level, options);
     return options;
   };
 }

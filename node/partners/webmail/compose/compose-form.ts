@@ -1,7 +1,7 @@
 /** What a partner writes, as the form and a draft of it have it. Drafts are a storage format: a field is only ever added. */
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { answerSubject, forwardSubject } from '#domain/mail/answer-subject.ts';
+import { forwardSubject, replySubject } from '#domain/mail/answer-subject.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { otherRecipients, replyRecipients } from './contacts.ts';
 
@@ -58,7 +58,7 @@ export function initialForm(
   own: { readonly address: string; readonly domains: readonly string[] },
   replyTo: readonly string[] = [],
 ): ComposeForm {
-  const subject = kind === 'forward' ? forwardSubject(header.subject) : answerSubject(header.subject);
+  const subject = kind === 'forward' ? forwardSubject(header.subject) : replySubject(header.subject);
   const to = kind === 'forward' ? [] : [...replyRecipients(header, replyTo, own.domains)];
   const isFirst = (one: string): boolean => to.some((first) => addressKey(first) === addressKey(one));
   const cc = kind === 'all' ? otherRecipients(header, own).filter((one) => !isFirst(one)) : [];

@@ -1,22 +1,19 @@
 /** What a letter shows, in its order: texts, pictures, invitations, and the mails that it forwards, flattened. */
 
-import { lookup } from 'mrmime';
-import type { Octets } from '#domain/formats/mime/octets.ts';
-import { latin1Text } from '#domain/formats/mime/text.ts';
-import { decodedFront } from '#domain/formats/mime/transfer.ts';
-import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { parseMime } from '#domain/formats/mime/tree.ts';
-import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
-import type { Language } from '#domain/kernel/language.ts';
-import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
-import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
-import { mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
-import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import type { AttachedFile } from '#node/formats/pdf/attach.ts';
-import { attachedFiles } from '#node/formats/pdf/attach.ts';
+import { attachedFiles, type AttachedFile } from '#node/formats/pdf/attach.ts';
+import { decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
-import { type SanitisedHtml, sanitiseHtml } from './sanitise-html.ts';
+import { isUnpackedBefore, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+import { latin1Text } from '#domain/formats/mime/text.ts';
+import { lookup } from 'mrmime';
+import { mailContent, namedPart, textOf, type MailContent } from '#domain/partners/pdf/mail-content.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { parseMime, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { sanitiseHtml, type SanitisedHtml } from './sanitise-html.ts';
+import { textLines, type TextLine } from '#domain/kernel/text/text-lines.ts';
+import { type Language } from '#domain/kernel/language.ts';
+import { type Octets } from '#domain/formats/mime/octets.ts';
 
 /** Attachments first, in their order, then the inline images. */
 export const messageFiles = (
@@ -72,7 +69,7 @@ const showable = new WeakMap<MimeEntity, boolean>();
 function browsersShow(octets: Octets, entity: MimeEntity): boolean {
   if (!PICTURE.test(entity.contentType.value)) return false;
   if (!showable.has(entity)) {
-    const [front = new Uint8Array(0)] = decodedFront(octets, entity);
+    const [front = new Uint8Array(0)] = decodedPrefix(octets, entity);
     showable.set(entity, !MISLABELLED.test(latin1Text(front.subarray(0, 12))));
   }
   return showable.get(entity) === true;

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
-import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
+import { fileBytes, replaceFilesWithLink, separateFiles } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
 import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import { readByPython } from '../../../support/mail-reader.ts';
@@ -23,7 +23,7 @@ const namesIn = (mail: Buffer): string[] => separateFiles(parsed(mail)).map(file
 function without(mail: Buffer): Buffer {
   const root = parsed(mail);
   const word = { text: `Your files:\n${LINK}`, link: LINK };
-  const pieces = withWordInstead(octetsOf(mail), root, new Set(separateFiles(root)), word, () => 'new');
+  const pieces = replaceFilesWithLink(octetsOf(mail), root, new Set(separateFiles(root)), word, () => 'new');
   return Buffer.from(gather(pieces));
 }
 

@@ -1,7 +1,7 @@
 /** Who of ours a mail from inside is by. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type AuthorClaim, authorOf, plainClaim, strangerOf } from '#domain/mail/author.ts';
+import { type AuthorClaim, authorOf, externalSenderOf, plainClaim } from '#domain/mail/author.ts';
 
 const boss = 'boss@example.org';
 const alice = 'alice@example.org';
@@ -65,7 +65,7 @@ describe('the author of a mail from inside', () => {
 describe('a stranger whose mail is passed on', () => {
   const stranger = (mailFrom: string, addressedTo: readonly string[]) => {
     const claim = { ...plainClaim(zoe), addressedTo };
-    return strangerOf(claim, mailFrom, authorOf(claim, mailFrom, people), people);
+    return externalSenderOf(claim, mailFrom, authorOf(claim, mailFrom, people), people);
   };
 
   it('knows the address of ours that he wrote to', () => {

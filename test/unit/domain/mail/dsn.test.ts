@@ -8,7 +8,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/dsn.ts';
-import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
+import { buildNotice, mayAutoReply } from '#domain/mail/notice.ts';
 import { translations } from '#domain/mail/report-texts.ts';
 import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/formats/mime/fixture.ts';
 
@@ -188,7 +188,7 @@ describe('a notice', () => {
   });
   it('answers persons only (RFC 3834 §2)', () => {
     const plain = parsed(fixture('plain-7bit.eml')).header;
-    assert.equal(mayBeAnswered('jo@example.com', plain), true);
+    assert.equal(mayAutoReply('jo@example.com', plain), true);
     for (const sender of [
       null,
       'MAILER-DAEMON@x.example',
@@ -198,10 +198,10 @@ describe('a notice', () => {
       'list-request@x.example',
       'list-bounces@x.example',
     ]) {
-      assert.equal(mayBeAnswered(sender, plain), false, String(sender));
+      assert.equal(mayAutoReply(sender, plain), false, String(sender));
     }
     for (const name of ['auto-reply.eml', 'list.eml'])
-      assert.equal(mayBeAnswered('jo@example.com', parsed(fixture(name)).header), false);
-    assert.equal(mayBeAnswered('jo@example.com', parsed(mail('Auto-Submitted: No\n\nx')).header), true);
+      assert.equal(mayAutoReply('jo@example.com', parsed(fixture(name)).header), false);
+    assert.equal(mayAutoReply('jo@example.com', parsed(mail('Auto-Submitted: No\n\nx')).header), true);
   });
 });

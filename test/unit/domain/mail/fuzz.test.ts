@@ -9,7 +9,7 @@ import { parseAddressList, parseFrom } from '#domain/formats/address/address-lis
 import { prepareForSigning } from '#domain/formats/mime/canonical.ts';
 import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { mendMail } from '#domain/formats/mime/repair.ts';
+import { repairMail } from '#domain/formats/mime/repair.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { sizeOf } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
@@ -91,7 +91,7 @@ function exercise(bytes: Buffer, octets: Octets): void {
     if (inside.kind === 'continue' && outside.kind === 'continue')
       restoreHeader(outside.mail.header, inside.mail, []);
   }
-  const mended = mendMail(octets, root, () => 'new');
+  const mended = repairMail(octets, root, () => 'new');
   if (mended !== null) parseMime(mended);
   const cleaned = bytesOf(applyEdits(octets, root.header, stripForged(root)));
   const again = parseMime(octetsOf(cleaned));

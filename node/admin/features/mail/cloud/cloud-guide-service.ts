@@ -5,7 +5,7 @@ import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
 import { type ExchangeSetup, supportRequest, testWord } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
-import { usualHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
+import { defaultHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -99,7 +99,7 @@ export function cloudGuideService({ models, settings, traces, wordsOf }: GuideDe
       kind: CloudKind;
       domain: string;
     }): Promise<{ host: string; relayHost: string }> {
-      const hosts = usualHosts(kind, domainOf(domain));
+      const hosts = defaultHosts(kind, domainOf(domain));
       if (hosts !== null) return hosts;
       throw new AdminRefusal(
         'malformed',

@@ -6,9 +6,9 @@ import {
   type CloudWord,
   cloudServerDecider,
   cloudServerStream,
+  returnBlocker,
   WORD_USES,
   type WordUse,
-  whyNoReturn,
 } from '#domain/mail/cloud/cloud-server.ts';
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
 import { hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
@@ -167,7 +167,7 @@ function rowOf(server: NamedCloudServer): CloudServerRow {
     certificate: certificate && { names: certificate.names, notAfterMs: certificate.notAfterMs },
     passed,
     returns,
-    whyNoReturn: whyNoReturn(server),
+    whyNoReturn: returnBlocker(server),
     oldWords: WORD_USES.filter((use) => words[use]?.before),
   };
 }

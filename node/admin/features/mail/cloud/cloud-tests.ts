@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
-import type { AnswerHint } from '#domain/mail/cloud-setup/answer-hints.ts';
+import type { ReplyHint } from '#domain/mail/cloud-setup/answer-hints.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -34,7 +34,7 @@ export interface BounceAnswer {
   readonly host: string;
   readonly answer: string;
   /** What a refusal means, where that is known. */
-  readonly hint?: AnswerHint;
+  readonly hint?: ReplyHint;
 }
 
 export type CloudTests = ReturnType<typeof cloudTests>;

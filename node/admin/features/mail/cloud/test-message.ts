@@ -1,7 +1,7 @@
 /**
  * What became of a mail that somebody sent to try the way between a cloud and the gateway, told from the trace. Pure.
  */
-import { type AnswerHint, hintOf } from '#domain/mail/cloud-setup/answer-hints.ts';
+import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/answer-hints.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 
 /** `out`: written by somebody whose mailbox is in the cloud. `in`: written to one. */
@@ -31,7 +31,7 @@ export interface TestFinding {
   /** The server that was asked last, its answer, and what that means. */
   readonly host: string;
   readonly answer: string;
-  readonly hint: AnswerHint | null;
+  readonly hint: ReplyHint | null;
 }
 
 const NOTHING: TestFinding = {

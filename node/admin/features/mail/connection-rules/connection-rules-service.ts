@@ -8,15 +8,18 @@ import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import {
   compileRules,
-  type ExplainedVisit,
-  explainVisit,
+  type ExplainedConnection,
+  explainConnection,
   type FindRule,
   replyLine,
 } from '#domain/mail/connection-rules/compiled-rules.ts';
-import { DOOR_STREAM, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
+import {
+  CONNECTION_POLICY_STREAM,
+  connectionPolicyDecider,
+} from '#domain/mail/connection-rules/connection-policy.ts';
 import { type ConnectionRule, readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import { type ReceiveLimits, receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
-import { DOOR_REFUSALS, type Refusal } from '#domain/mail/connection-rules/rejections.ts';
+import { POLICY_REJECTIONS, type Rejection } from '#domain/mail/connection-rules/rejections.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';
@@ -95,7 +98,7 @@ export interface ConnectionQuery {
   readonly source?: string | undefined;
 }
 
-export interface ConnectionVerdict extends ExplainedVisit {
+export interface ConnectionVerdict extends ExplainedConnection {
   readonly listener: string;
   readonly zone: 'inside' | 'outside';
   /** Null: none fits. */
@@ -180,7 +183,7 @@ async function affectedMessages(
       const at = mail && mail.atMs >= sinceMs ? local(mail.listener) : null;
       const found = mail && at && ruleFor({ peer: mail.peer, listener: mail.listener, ...at });
       if (!found) continue;
-      const refused: Refusal | null =
+      const refused: Rejection | null =
         found.connection ??
         (found.rule.tls === 'required' && !mail.tls ? DOOR_REFUSALS.tlsFirst : null) ??
         found.ofSender(mail.sender) ??
@@ -281,7 +284,7 @@ export function connectionRulesService(deps: ServiceDeps) {
         : await affectedMessages(layout.trace, ruleFor, local, by.atMs - LOOKBACK_MS);
       if (dryRun || missed.length > 0) return { done: false, problems, missed };
       const command = { type: 'SetConnectionRules', rules, version, at: by.atMs } as const;
-      await perform(deps, doorDecider, DOOR_STREAM, command, by);
+      await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
       return { done: true, problems, missed };
     },
     /** Null takes a limit back to `sealgate.yaml`; what is absent stays. */
@@ -289,7 +292,13 @@ export function connectionRulesService(deps: ServiceDeps) {
       const all = { ...models.connectionPolicy.limits, ...change };
       const kept = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
       const limits = receiveLimitsSchema.parse(Object.fromEntries(kept));
-      await perform(deps, doorDecider, DOOR_STREAM, { type: 'SetReceiveLimits', limits, at: by.atMs }, by);
+      await perform(
+        deps,
+        connectionPolicyDecider,
+        CONNECTION_POLICY_STREAM,
+        { type: 'SetReceiveLimits', limits, at: by.atMs },
+        by,
+      );
     },
     async explain({
       peer,
@@ -320,7 +329,12 @@ export function connectionRulesService(deps: ServiceDeps) {
           zone === 'outside'
             ? { ...dns, recipientDomain: 'off' as const }
             : { recipientDomain: dns.recipientDomain };
-        const explanation = explainVisit(found, mail, forAll, isTaken ? null : DOOR_REFUSALS.connection);
+        const explanation = explainConnection(
+          found,
+          mail,
+          forAll,
+          isTaken ? null : POLICY_REJECTIONS.connection,
+        );
         return { listener: name, zone, rule: found?.rule ?? null, ...explanation };
       });
     },

@@ -13,7 +13,7 @@ import {
   DEMO_PARTNER_PGP,
   DEMO_USER,
 } from '#node/mail/demo/demo-material.ts';
-import type { KeptMail } from '#node/mail/demo/message-store.ts';
+import type { StoredMessage } from '#node/mail/demo/message-store.ts';
 import type { KnownToPartner, PartnerReading } from '#node/mail/demo/read-as-partner.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
@@ -24,7 +24,7 @@ export interface MailboxRow {
   readonly sender: string;
   readonly recipients: readonly string[];
   readonly subject: string;
-  readonly protection: KeptMail['protection'];
+  readonly protection: StoredMessage['protection'];
   readonly sizeBytes: number;
 }
 
@@ -70,11 +70,11 @@ export function mailboxService(deps: ServiceDeps) {
       if (error.code === 'not-answerable') throw new AdminRefusal('not-allowed', error.message);
       throw new AdminRefusal('unavailable', 'The mailbox does not answer now.');
     });
-  const find = async (id: string): Promise<KeptMail | undefined> =>
-    (await call<KeptMail[]>('list', {})).find((mail) => mail.id === id);
+  const find = async (id: string): Promise<StoredMessage | undefined> =>
+    (await call<StoredMessage[]>('list', {})).find((mail) => mail.id === id);
   return {
     async list(): Promise<readonly MailboxRow[]> {
-      return (await call<KeptMail[]>('list', {})).map(rowOf);
+      return (await call<StoredMessage[]>('list', {})).map(rowOf);
     },
     async get(id: string): Promise<MailboxMail | null> {
       const mail = await find(id);
@@ -102,7 +102,7 @@ export function mailboxService(deps: ServiceDeps) {
 }
 
 /** What our people have given to the partner: our authority's certificate, and the sender's OpenPGP key. */
-function knownOf({ models }: ServiceDeps, { sender }: KeptMail): KnownToPartner {
+function knownOf({ models }: ServiceDeps, { sender }: StoredMessage): KnownToPartner {
   const keys = sender === null ? [] : models.ownKeys.ofAddress(sender);
   return {
     authorities: [...models.authorities.authorities()].map((own) => fromBase64Url(own.facts.der)),
@@ -112,7 +112,7 @@ function knownOf({ models }: ServiceDeps, { sender }: KeptMail): KnownToPartner 
   };
 }
 
-function rowOf({ id, atMs, sender, recipients, subject, protection, sizeBytes }: KeptMail): MailboxRow {
+function rowOf({ id, atMs, sender, recipients, subject, protection, sizeBytes }: StoredMessage): MailboxRow {
   return {
     id,
     arrivedAtMs: atMs,
@@ -124,7 +124,7 @@ function rowOf({ id, atMs, sender, recipients, subject, protection, sizeBytes }:
   };
 }
 
-function mailOf(mail: KeptMail, raw: Uint8Array, reading: PartnerReading): MailboxMail {
+function mailOf(mail: StoredMessage, raw: Uint8Array, reading: PartnerReading): MailboxMail {
   const parsed = parseMime(octetsOf(raw));
   const report = parsed.kind === 'continue' ? firstValue(parsed.mail.header, 'x-sealgate-report') : null;
   const isProtected = mail.protection !== 'clear' && mail.protection !== 'opened';

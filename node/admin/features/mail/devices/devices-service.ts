@@ -12,8 +12,8 @@ import {
 import { readablePassword } from '#node/admin/features/access/operators/password.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { metaOf, perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { deviceMarksPath } from '#node/mail/receive/devices/device-access.ts';
-import { type DeviceMarks, marksIn } from '#node/mail/receive/devices/device-activity.ts';
+import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
+import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
 import { verifierText } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
@@ -33,7 +33,7 @@ export interface DeviceRow {
 export interface DevicesState {
   readonly devices: readonly DeviceRow[];
   /** On this gateway, the newest first. */
-  readonly refused: DeviceMarks['refused'];
+  readonly refused: DeviceActivity['refused'];
   /** Where devices sign in; null: nowhere, `receive.submission` is not set. */
   readonly door: {
     readonly host: string;
@@ -64,7 +64,7 @@ export function devicesService(deps: ServiceDeps) {
   };
   return {
     async state(): Promise<DevicesState> {
-      const marks = marksIn(readTextIfExists(deviceMarksPath(layout)));
+      const marks = parseDeviceActivity(readTextIfExists(deviceActivityPath(layout)));
       const { submission } = settings.receive;
       const portOf = (port: number | 'none'): number | null => (port === 'none' ? null : port);
       return {

@@ -4,9 +4,9 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type DkimKey, type DkimKeys, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
 import {
+  checkRecord,
   dkimName,
   dkimRecord,
-  judgeRecord,
   type PublishedKey,
   zoneText,
 } from '#domain/mail/dkim/dkim-record.ts';
@@ -91,7 +91,7 @@ export function dkimService(deps: Deps) {
         if (end.kind === 'none') return { name, found: 'missing' };
         if (end.kind !== 'ok') return { name, found: 'unknown' };
         const texts = (end.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
-        return { name, found: judgeRecord(texts, key) };
+        return { name, found: checkRecord(texts, key) };
       }),
     );
   }

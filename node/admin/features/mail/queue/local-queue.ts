@@ -10,8 +10,8 @@ import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-rec
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { fitting, resolveShortId } from '#node/admin/server/api/short-id.ts';
-import type { HeldLooks } from '#node/mail/protect/quarantine/quarantine-client.ts';
-import { explainRoute, type RouteExplained } from '#node/mail/routing/explain-route.ts';
+import type { QuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
+import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
 import {
   type CommandOutcome,
@@ -61,7 +61,7 @@ export interface LocalQueueList {
 export interface LocalQueue {
   list(): Promise<QueuedRow[]>;
   queued(query: QueuedQuery): Promise<QueuedList>;
-  explainRoute(address: string): RouteExplained;
+  explainRoute(address: string): RouteExplanation;
   /** Only on the gateway where the command was given. */
   recordForDomain(request: DomainActionRequest, by: Actor): Promise<void>;
   /** Null: the command is on disk, but `send` has not reported its result. */
@@ -144,7 +144,7 @@ const partOf = (mail: ListedMessage): QueuedPart => ({
 export function localQueue(
   deps: ServiceDeps & {
     readonly journal: Pick<Journal, 'write'>;
-    readonly looks: HeldLooks;
+    readonly looks: QuarantineClient;
     readonly traces: LocalTraces;
   },
 ): LocalQueue {

@@ -15,7 +15,7 @@ import {
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { sendEndingMail } from '#node/mail/protect/notices/system-mail.ts';
+import { sendInternalNotice } from '#node/mail/protect/notices/system-mail.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { heldQuerySchema } from './queue-protocol.ts';
 import type { HeldEverywhere, QueueService } from './queue-types.ts';
@@ -94,7 +94,7 @@ async function tell(
   for (const to of settings.to) {
     const language = deps.models.people.domainOf(to)?.settings.language ?? 'en';
     const subject = noticeTexts(language)('quarantineDigest.subject', { count: held.total });
-    await sendEndingMail(deps, { to, subject, lines: digestLines(held, language, settings.zone) });
+    await sendInternalNotice(deps, { to, subject, lines: digestLines(held, language, settings.zone) });
   }
 }
 

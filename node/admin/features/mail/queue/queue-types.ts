@@ -3,7 +3,7 @@ import type { DigestSettings } from '#domain/mail/held-digest.ts';
 import type { HeldKind } from '#domain/mail/held-kind.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { RouteExplained } from '#node/mail/routing/explain-route.ts';
+import type { RouteExplanation } from '#node/mail/routing/explain-route.ts';
 import type { CommandResult } from '#node/storage/queue/queue-command.ts';
 
 export interface QueueRow {
@@ -192,7 +192,7 @@ export interface QueueService {
   list(): Promise<readonly QueuedRow[]>;
   queuedEverywhere(query: QueuedQuery): Promise<QueuedEverywhere>;
   /** By the settings of this gateway. */
-  explainRoute(address: string): Promise<RouteExplained>;
+  explainRoute(address: string): Promise<RouteExplanation>;
   actOnDomain(request: DomainActionRequest, by: Actor): Promise<DomainActResult>;
   held(): Promise<readonly HeldRow[]>;
   heldEverywhere(query: HeldQuery): Promise<HeldEverywhere>;

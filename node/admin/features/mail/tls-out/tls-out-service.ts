@@ -4,14 +4,18 @@ import { join } from 'node:path';
 import { domainToASCII } from 'node:url';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { keptTlsReports } from '#node/mail/protect/tls-received/store-report.ts';
+import { storedTlsReports } from '#node/mail/protect/tls-received/store-report.ts';
 import { type ReportUri, reportUris } from '#node/mail/protect/tls-reports/send-reports.ts';
-import { type DestinationSpec, routesBy } from '#node/mail/routing/mailer-table.ts';
-import { demandAt } from '#node/mail/send/tls/find-tlsa.ts';
-import { keptPolicies } from '#node/mail/send/tls/sts-policies.ts';
+import { createRouter, type DestinationSpec } from '#node/mail/routing/mailer-table.ts';
+import { requirementAt } from '#node/mail/send/tls/find-tlsa.ts';
+import { openPolicyStore } from '#node/mail/send/tls/sts-policies.ts';
 import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { levelFor, proofOf, type TlsDemand } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import {
+  levelFor,
+  proofOf,
+  type TlsLevel,
+  type TlsRequirement,
+} from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { DnsFault, type SecureDns, secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
@@ -108,7 +112,7 @@ export type RouteDeps = Pick<ProcessContext, 'settings' | 'layout' | 'log'> & { 
 /** What would protect a mail to a domain on its way, found as `send` finds it. */
 async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
   const { settings, fetch } = deps;
-  const spec = routesBy(settings.send.routes)(`postmaster@${domain}`, false);
+  const spec = createRouter(settings.send.routes)(`postmaster@${domain}`, false);
   if (spec.way.kind === 'host') return routed(domain, spec, spec.way.host);
   const dns = dnsBy(fetch);
   const target = spec.way.domain;
@@ -131,7 +135,7 @@ async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
   const rules = { port: spec.port, policy, dns: validates ? dns : null };
   const hosts = await Promise.all(
     names.map(async (host) => {
-      const demand = await demandAt(host, nextHop, rules).catch((error: Error) => error);
+      const demand = await requirementAt(host, nextHop, rules).catch((error: Error) => error);
       return authorizationUrl(host, demand, spec.tls);
     }),
   );
@@ -175,7 +179,7 @@ async function policyOf(
   dns: SecureDns,
   { fetch, layout, log }: RouteDeps,
 ): Promise<StsPolicy | null> {
-  const kept = keptPolicies(join(layout.queueState, 'mta-sts.json'), Date.now, log).valid(domain);
+  const kept = openPolicyStore(join(layout.queueState, 'mta-sts.json'), Date.now, log).valid(domain);
   const id = await dns(`_mta-sts.${domain}`, 'TXT').then(
     ({ records }) => stsIdIn(records as string[][]),
     () => null,
@@ -197,7 +201,7 @@ async function publishedPolicy(
     : null;
 }
 
-function authorizationUrl(host: string, demand: TlsDemand | Error | null, route: TlsLevel): HostWay {
+function authorizationUrl(host: string, demand: TlsRequirement | Error | null, route: TlsLevel): HostWay {
   if (demand === null || demand instanceof Error) {
     const problem = demand?.message ?? "the domain's MTA-STS policy does not name it";
     return { host, safety: 'closed', by: '', tlsa: [], problem };
@@ -237,7 +241,7 @@ export function tlsOutService(deps: RouteDeps) {
     },
     /** From reports that came through this gateway. */
     async reported({ days }: { days: number }): Promise<readonly ReportedWay[]> {
-      const reports = keptTlsReports(deps.layout, Date.now() - days * DAY_MS);
+      const reports = storedTlsReports(deps.layout, Date.now() - days * DAY_MS);
       const ways = Map.groupBy(
         reports.flatMap((report) => report.policies.map((policy) => ({ report, policy }))),
         ({ policy }) => policy.domain,

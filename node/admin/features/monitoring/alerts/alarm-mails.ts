@@ -7,7 +7,7 @@ import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-wire.ts';
-import { type EndingMail, sendEndingMail } from '#node/mail/protect/notices/system-mail.ts';
+import { type InternalNotice, sendInternalNotice } from '#node/mail/protect/notices/system-mail.ts';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
@@ -27,9 +27,9 @@ export interface MailParts extends Pick<ServiceDeps, 'settings' | 'layout' | 'mo
 }
 
 /** Rejects with a message for the operator if no gateway can send it. */
-export async function sendAlarmMail(parts: MailParts, mail: EndingMail): Promise<void> {
+export async function sendAlarmMail(parts: MailParts, mail: InternalNotice): Promise<void> {
   const halt = await haltOf(parts);
-  if (halt === null) return sendEndingMail(parts, mail);
+  if (halt === null) return sendInternalNotice(parts, mail);
   const question = JSON.stringify({ ask: 'alarm-mail', mail });
   // Sequentially, so that only one gateway sends it.
   for (const { answer: node } of await parts.gateways.ask(async (alive) => alive)) {
@@ -45,12 +45,12 @@ export function answerAlarmMail(parts: MailParts, asked: unknown): Promise<Answe
   return mail ? take(parts, mail) : null;
 }
 
-async function take(parts: MailParts, mail: EndingMail): Promise<Answer> {
+async function take(parts: MailParts, mail: InternalNotice): Promise<Answer> {
   const isChannel = parts.models.alarmChannels
     .all()
     .some(({ kind, target }) => kind === 'mail' && target === mail.to);
   if (!isChannel || (await haltOf(parts)) !== null) return { isQueued: false };
-  await sendEndingMail(parts, mail);
+  await sendInternalNotice(parts, mail);
   return { isQueued: true };
 }
 

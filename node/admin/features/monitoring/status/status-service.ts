@@ -12,8 +12,8 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { isUp, isWanted, PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
-import { type LineState, readLineState } from '#node/mail/protect/spool/pipeline-state.ts';
-import { lastDoubt } from '#node/mail/receive/cloud/unverified-connections.ts';
+import { type PipelineState, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
+import { lastUnverified } from '#node/mail/receive/cloud/unverified-connections.ts';
 import { expiringSoon, listExpiries } from '#node/pki/ca/expiries.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
 import { invalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
@@ -85,13 +85,13 @@ export function statusService(
           deferred: queue.deferred.length,
           oldestMs: queue.deferred.find((state) => !isQuarantined(state))?.queuedAtMs ?? null,
         },
-        line: withPdfWaits(readLineState(layout), held),
+        line: withPdfWaits(readPipelineState(layout), held),
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
         ending: expiringSoon(endings(), Date.now()),
         firstEndsMs: firstEnds(),
         backupAtMs: deps.models.backups.lastTested(settings.node)?.begunAt ?? null,
         hasMailDomain: [...deps.models.people.domains()].length > 0,
-        cloudDoubt: lastDoubt(layout, Date.now()),
+        cloudDoubt: lastUnverified(layout, Date.now()),
         webmail: webmailHealth(layout, queue),
         approvalsWaiting: approvalsWaiting(deps.models.approvals),
         seats: deps.models.people.seats(),
@@ -157,7 +157,7 @@ const waitText = ({ why, isMailbox }: PdfWait): string =>
   PDF_WAITS[why](isMailbox ? 'a mailbox in webmail' : 'a PDF');
 
 /** Held mails that wait for the gateway, not for a person, are told beside those in the line. */
-function withPdfWaits(line: LineState, held: ReturnType<typeof heldMails>): LineState {
+function withPdfWaits(line: PipelineState, held: ReturnType<typeof heldMails>): PipelineState {
   const reasons = held.flatMap(({ held: mail }) => (mail?.pdfWait ? [waitText(mail.pdfWait)] : []));
   const counts = Object.entries(Object.groupBy(reasons, (reason) => reason));
   const waits = counts.flatMap(([reason, all = []]) =>

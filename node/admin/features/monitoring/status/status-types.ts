@@ -7,7 +7,7 @@ import type { DirectoryConcern } from '#node/admin/features/users/directory-sync
 import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
-import type { LineState } from '#node/mail/protect/spool/pipeline-state.ts';
+import type { PipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import type { EndingRow } from '#node/pki/ca/expiries.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import type { IgnoredSetting } from '#node/platform/config/settings.ts';
@@ -59,7 +59,7 @@ export interface GatewayStatus {
   /** All mails of the queue; the deferred among them have been tried before. */
   readonly queue: { readonly waiting: number; readonly deferred: number; readonly oldestMs: number | null };
   /** What waits, in the line or in hold, for something that is to be mended, by reason; and facts that wait for the log. */
-  readonly line: LineState;
+  readonly line: PipelineState;
   /** Certificates and keys that came with mail and wait for an operator; `address`: whose the first one is. */
   readonly undecidedKeys: { readonly count: number; readonly address: string };
   /** What ends soon unless an operator does something: how many, and the first of them. */

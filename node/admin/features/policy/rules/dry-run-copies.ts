@@ -13,15 +13,15 @@ import type { RuleBook } from '#domain/policy/rule-book.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { Ask, FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { Ask, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
-import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import type { TriedCopy, TriedKey } from './policy-types.ts';
 import { describeCopy } from './result-text.ts';
 
 export interface TriedDeps {
   readonly mail: ClassifiedMail;
-  readonly facts: FactsAnswer;
+  readonly facts: FactsResponse;
   readonly book: RuleBook;
   readonly ask: Ask;
 }
@@ -50,7 +50,7 @@ const openPgpKey = (owner: string, fingerprint = ''): TriedKey => ({
   fingerprint,
 });
 
-function recipientKey(address: string, { protection }: Copy, facts: FactsAnswer): TriedKey | null {
+function recipientKey(address: string, { protection }: Copy, facts: FactsResponse): TriedKey | null {
   const known = facts.recipients.find((item) => item.address === address);
   const keys = protection.toClient ? known?.client : known;
   if (protection.encrypt === 'smime' && keys?.certificate) return smimeKey(keys.certificate);
@@ -94,7 +94,7 @@ async function headerOutside(
   const planned: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
   const commands = new Set(Object.values(commandsInForce(book.commands)).flat());
   const settings = { commands, autocrypt: null, detachKeys: false, language: 'en', files: [] } as const;
-  const stamped = await stampVersion(group, planned, settings, { ask, keys: { mac: noStatus } });
+  const stamped = await rewriteVersion(group, planned, settings, { ask, keys: { mac: noStatus } });
   const method = encrypt ?? sign;
   if (method === null) return fieldsOf(stamped.entity.header);
   const { outerFields } = innerEntity(stamped, method, encrypt !== null, headers);

@@ -4,22 +4,22 @@
 
 import { sourcesFor } from '#domain/pki/partners/key-search.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { AnswerPdfPassword } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import type { PdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
-import { type AnswerPorts, answersTo } from '#node/mail/protect/requests/request-handlers.ts';
+import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-type Asked = Parameters<typeof answersTo>[0];
+type Asked = Parameters<typeof createRequestHandler>[0];
 
 export function dryRunLookups(
   { models, settings, nowMs }: Pick<ServiceDeps, 'models' | 'settings'> & Pick<Asked, 'nowMs'>,
   judge: Asked['judge'],
   people: Asked['directory'],
 ) {
-  const neverMade: AnswerPdfPassword = async () => {
+  const neverMade: PdfPasswordHandler = async () => {
     throw new Error('the dry run makes no PDF');
   };
-  return answersTo({
+  return createRequestHandler({
     models,
     judge,
     directory: people,
@@ -44,7 +44,7 @@ export function dryRunLookups(
 }
 
 /** The search for keys as the dry run has it: it says who would be asked, and asks nobody. */
-export function offlineKeySearch({ keySearch }: Pick<ReadModels, 'keySearch'>): AnswerPorts['search'] {
+export function offlineKeySearch({ keySearch }: Pick<ReadModels, 'keySearch'>): HandlerPorts['search'] {
   return {
     sourcesFor: (address, methods) => sourcesFor(keySearch.search, address, methods).map(({ name }) => name),
     ask: async () => ({ kind: 'refused', why: 'a dry run asks nobody' }),

@@ -1,6 +1,6 @@
 /** Talks to a mail server as `send` would, to see whether it answers, which TLS it has, and whose mail it takes. */
 
-import type { QuestionSession } from '#node/mail/smtp-client/probe-session.ts';
+import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -19,8 +19,8 @@ export type ProbeOptions = Pick<Settings, 'hostname' | 'send'>;
 
 export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${bracketed(host)}:${port}`;
 
-async function open({ host, port, tls }: Server, { hostname, send }: ProbeOptions): Promise<QuestionSession> {
-  const { openQuestionSession } = await import('#node/mail/smtp-client/probe-session.ts');
+async function open({ host, port, tls }: Server, { hostname, send }: ProbeOptions): Promise<ProbeSession> {
+  const { openProbeSession: openQuestionSession } = await import('#node/mail/smtp-client/probe-session.ts');
   const spec = { key: host, way: { kind: 'host', host }, port, tls, user: null, passwordFile: null } as const;
   return openQuestionSession(spec, hostname, send, RESPONSE_TIMEOUT_MS);
 }
@@ -99,7 +99,7 @@ export async function handOver(
   options: ProbeOptions,
   mail: { readonly sender: string; readonly recipient: string; readonly lines: readonly string[] },
 ): Promise<string | null> {
-  let session: QuestionSession | null = null;
+  let session: ProbeSession | null = null;
   try {
     session = await open(server, options);
     const envelope = [`MAIL FROM:<${mail.sender}>`, `RCPT TO:<${mail.recipient}>`];

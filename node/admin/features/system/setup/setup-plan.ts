@@ -10,7 +10,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { isWanted } from '#node/host/supervisor/process-table.ts';
-import { TRY_OUT_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
+import { DEMO_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { readAuthority } from '#node/pki/ca/own-authority.ts';
 import { mayRootBeReplaced } from '#node/pki/ca/replace-root.ts';
@@ -149,7 +149,7 @@ export async function planned(deps: ServiceDeps, answers: Answers, leaveTryOut: 
   const leavesTryOut = settings.tryOut && leaveTryOut;
   const staysTryOut = settings.tryOut && !leaveTryOut;
   const [present, wanted] = [domainsOf(deps), answers.domains ?? []];
-  const removedDomains = present.filter((d) => leavesTryOut && d === TRY_OUT_DOMAIN && !wanted.includes(d));
+  const removedDomains = present.filter((d) => leavesTryOut && d === DEMO_DOMAIN && !wanted.includes(d));
   const addedDomains = wanted.filter((domain) => !present.includes(domain));
   const domains = [...present, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
 

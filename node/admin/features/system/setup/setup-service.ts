@@ -1,4 +1,5 @@
 /** The first run for the management. Domains and rules are changed through their own ports, so that their checks hold. */
+
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
@@ -18,7 +19,7 @@ import {
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { TRY_OUT_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
+import { DEMO_DOMAIN } from '#node/mail/bootstrap/foundations.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
@@ -88,7 +89,7 @@ export function setupService(deps: SetupDeps) {
       const { answers, isDeclined } = await run();
       const { tryOut, hostname } = settings;
       const domains = domainsOf(deps);
-      const isUntouched = hostname === EXAMPLE.hostname && domains.every((d) => d === TRY_OUT_DOMAIN);
+      const isUntouched = hostname === EXAMPLE.hostname && domains.every((d) => d === DEMO_DOMAIN);
       const { name, mayBeNamed } = await presentAuthority(deps);
       const listener = tryOut ? null : internalListener(settings);
       return {

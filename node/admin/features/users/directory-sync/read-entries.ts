@@ -8,7 +8,7 @@ import {
   searchCertificates,
   searchServer,
 } from '#node/admin/features/users/directory/read-server.ts';
-import { isClosed } from '#node/mail/protect/directory/ldap-lookup.ts';
+import { isAccessDenied } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { domainAbove } from '#node/platform/fetch/directory-base.ts';
 import type { DirectoryEntry, DirectoryResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
@@ -150,7 +150,7 @@ export async function searchGroups(
   const domain = domainAbove(request.base);
   if (below.kind !== 'ok' || domain === request.base) return below;
   const all = await searchServer(fetch, { ...request, what: 'groups', filter, base: domain });
-  if (isClosed(all)) return below;
+  if (isAccessDenied(all)) return below;
   if (all.kind !== 'ok')
     return { ...all, detail: `groups of all ${domain} (a filter for groups reads fewer): ${all.detail}` };
   return {

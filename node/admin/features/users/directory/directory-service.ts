@@ -7,7 +7,7 @@ import { SEATS_STREAM, type Seats, seatsDecider } from '#domain/users/seats.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { AskedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import type { DirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type {
   CertificatesRequest,
@@ -31,12 +31,12 @@ export type DirectoryService = ReturnType<typeof directoryService>;
 export function directoryService(
   deps: ServiceDeps & {
     readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'>;
-    readonly people: AskedPeople;
+    readonly people: DirectoryCache;
   },
 ) {
   const { directory, people, reach } = deps.models;
   // What a directory answered when it was asked is not in the log: the past has the imported lists only.
-  const query: AskedPeople = deps.past
+  const query: DirectoryCache = deps.past
     ? { ask: async () => {}, saidOf: () => [], about: (address) => directory.about(reach.namesOf(address)) }
     : deps.people;
   return {

@@ -3,7 +3,7 @@
 import type { PersonFacts } from '#domain/policy/facts.ts';
 import { askedAboutPerson, type PersonAsked } from '#domain/policy/person-asked.ts';
 import type { GroupWay } from '#domain/users/nested-groups.ts';
-import type { Said } from '#node/mail/protect/directory/directory-cache.ts';
+import type { DirectoryFacts } from '#node/mail/protect/directory/directory-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** A list, or a directory that was asked now. */
@@ -32,7 +32,7 @@ export function userView(
   { directory, policy }: Pick<ReadModels, 'directory' | 'policy'>,
   addresses: readonly string[],
   facts: PersonFacts,
-  text: readonly Said[],
+  text: readonly DirectoryFacts[],
 ): PersonView {
   const ways = new Map(directory.groupPaths(addresses).map((way) => [way.name, way]));
   const sources: PersonSource[] = [

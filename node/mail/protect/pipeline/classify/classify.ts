@@ -16,12 +16,12 @@ import { othersNamed } from '#domain/policy/others-named.ts';
 import { peopleAskedFor } from '#domain/policy/people-asked-for.ts';
 import { wellFormed } from '../content/content.ts';
 import { filesAndPackages, hasWinmail, unpacked } from '../content/winmail.ts';
-import type { AskFacts, Known } from '../contracts/requests.ts';
+import type { AskFacts, PolicyContext } from '../contracts/requests.ts';
 
 /** Has directories asked about these people; what they say is in the next facts. */
 export type AskPeople = (addresses: readonly string[]) => Promise<unknown>;
 
-interface Classified<Book> extends Known<Book> {
+interface Classified<Book> extends PolicyContext<Book> {
   readonly mail: ClassifiedMail;
 }
 
@@ -31,12 +31,12 @@ export async function classify<Book extends { readonly book: CompiledRuleBook }>
   askPeople: AskPeople,
 ): Promise<Classified<Book>> {
   const { header, octets, entity } = parsed;
-  const mended = header.session.zone === 'inside' ? wellFormed(parsed, true) : parsed;
+  const repaired = header.session.zone === 'inside' ? wellFormed(parsed, true) : parsed;
   // What Outlook has packed is judged as what it is.
-  const judged = hasWinmail(mended) ? { ...mended, ...unpacked(mended).mail } : mended;
-  const question = {
+  const inspected = hasWinmail(repaired) ? { ...repaired, ...unpacked(repaired).mail } : repaired;
+  const request = {
     sender: header.envelope.sender,
-    claim: claimOf(judged.entity, header.envelope),
+    claim: claimOf(inspected.entity, header.envelope),
     zone: header.session.zone,
     listener: header.session.listener,
     ...(header.session.cloud && { cloud: header.session.cloud }),
@@ -44,17 +44,17 @@ export async function classify<Book extends { readonly book: CompiledRuleBook }>
   };
   const own = header.envelope.recipients.map((r) => r.address);
   let others: readonly string[] = [];
-  const asked = new Set<string>();
+  const lookedUp = new Set<string>();
   // Most mails are asked for once: again for people whom only their rules name, or only a directory knows.
   for (;;) {
-    const known = await askFacts({ ...question, recipients: [...own, ...others] });
+    const known = await askFacts({ ...request, recipients: [...own, ...others] });
     const commands = commandsInForce(known.policy.book.book.commands);
-    const classified = classifyMail(judged, known.facts, commands);
+    const classified = classifyMail(inspected, known.facts, commands);
     const { recipientFacts } = classified;
     const bookOf: BookOf = (address) => known.policyOf(address).book;
-    const people = peopleIn(classified, bookOf).filter((address) => !asked.has(address));
+    const people = peopleIn(classified, bookOf).filter((address) => !lookedUp.has(address));
     if (people.length > 0) {
-      for (const address of people) asked.add(address);
+      for (const address of people) lookedUp.add(address);
       await askPeople(people);
       continue;
     }
@@ -64,8 +64,8 @@ export async function classify<Book extends { readonly book: CompiledRuleBook }>
       others = [...others, ...missing];
       continue;
     }
-    const files = judged === mended ? classified.facts.attachments : filesAndPackages(mended);
-    const hidden = mended === parsed ? [] : encodedMultiparts(entity);
+    const files = inspected === repaired ? classified.facts.attachments : filesAndPackages(repaired);
+    const hidden = repaired === parsed ? [] : encodedMultiparts(entity);
     const attachments = [...files, ...hidden];
     const isCalendar = classified.facts.isCalendar && hidden.length === 0;
     // What leaves untouched leaves as it came.

@@ -17,12 +17,12 @@ import {
 import { standaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import type { FoundKeys, MailName, NewsJob } from '../contracts/discovered-keys.ts';
+import type { FoundKeys, KeyUpdateJob, MailName } from '../contracts/discovered-keys.ts';
 import type { Ask } from '../contracts/requests.ts';
 
 const KEYS_MAX = 10; // Of one person at one server: old ones and the present one.
 
-interface Searched {
+interface SearchResult {
   /** The facts about the recipients may be out of date. */
   readonly mayHaveChanged: boolean;
   /** By address, for recipients who have no key yet. */
@@ -35,17 +35,17 @@ export async function findKeys(
   mail: MailName,
   atMs: number,
   ask: Ask,
-): Promise<Searched> {
+): Promise<SearchResult> {
   const failed = new Map<string, FailedLookup>();
   const searches = [...wanted].map(async ([address, methods]) => {
     const { sources, waitMs, hasKey = false } = await ask('keySources', { address, methods });
     const untilMs = performance.now() + waitMs;
-    const whys: string[] = [];
+    const errors: string[] = [];
     for (const source of sources) {
       const withinMs = Math.ceil(untilMs - performance.now());
       const answer = withinMs > 0 ? await ask('askKeySource', { source, address, withinMs }) : null;
       if (answer?.kind !== 'answered') {
-        whys.push(`${source}: ${answer?.why ?? 'not asked in time'}`);
+        errors.push(`${source}: ${answer?.why ?? 'not asked in time'}`);
         continue;
       }
       const { certificates, openPgp } = answer.found;
@@ -53,17 +53,18 @@ export async function findKeys(
       const found = { address, source, mail, certificates: certificatesIn(certificates), openPgp: keys };
       const { possible } = await ask('foundKeys', found);
       if (possible.some((method) => methods.includes(method))) return true;
-      if (answer.incomplete) whys.push(`${source}: ${answer.incomplete}`);
+      if (answer.incomplete) errors.push(`${source}: ${answer.incomplete}`);
     }
-    if (whys.length > 0) failed.set(address, { failure: 'key-lookup-failed', methods, why: whys.join('; ') });
+    if (errors.length > 0)
+      failed.set(address, { failure: 'key-lookup-failed', methods, why: errors.join('; ') });
     return sources.length > 0 || hasKey;
   });
   return { mayHaveChanged: (await Promise.all(searches)).some(Boolean), failed };
 }
 
 /** Records what the owner has added to a known OpenPGP key. Other keys in the files are ignored: nothing replaces a key in use. */
-export async function readNews(
-  { newsOf: fingerprint, address, source, files }: NewsJob,
+export async function importKeyUpdates(
+  { newsOf: fingerprint, address, source, files }: KeyUpdateJob,
   atMs: number,
   ask: Ask,
 ): Promise<void> {
@@ -101,19 +102,19 @@ async function readOpenPgp(
   for (const file of files.slice(0, KEYS_MAX)) {
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
     for (const { fingerprint, publicKey } of keys.slice(0, KEYS_MAX)) {
-      const ours = known.find((one) => one.fingerprint === fingerprint);
+      const ours = known.find((item) => item.fingerprint === fingerprint);
       // A server's copy may be older than ours, or lack a part. Of a new one only this address is believed.
       const counts = ours
         ? await mergeKey(ours.publicKey, publicKey, atMs)
         : keyOfAddress(publicKey, address);
       const key = counts && (await describeKey(counts, atMs));
-      if (key && (ours || isOfUse(key))) found.push(foundKeyOf(key));
+      if (key && (ours || isUsable(key))) found.push(foundKeyOf(key));
     }
   }
   return found;
 }
 
-const isOfUse = ({ status, usages, addresses }: OpenPgpKeyDescription): boolean =>
+const isUsable = ({ status, usages, addresses }: OpenPgpKeyDescription): boolean =>
   status === 'valid' && usages.includes('encrypt') && addresses.length > 0;
 
 function certificatesIn(files: readonly Uint8Array[]): Uint8Array[] {

@@ -6,18 +6,18 @@
 import { compileRuleBook } from '#domain/policy/compile.ts';
 import { fieldsAskedBy } from '#domain/policy/decision-record.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
-import type { Ask, AskFacts, FactsAnswer, PolicySnapshot, SentRuleBook } from '../contracts/requests.ts';
+import type { Ask, AskFacts, FactsResponse, PolicySnapshot, SentRuleBook } from '../contracts/requests.ts';
 
-type Known = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleBook, 'owner'>>;
+type PolicyContext = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleBook, 'owner'>>;
 
-export function knownRuleBooks(ask: Ask): AskFacts<PolicySnapshot> {
-  let latest: Known = new Map();
-  let latestOwners: Pick<FactsAnswer, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
-  return async (question) => {
+export function ruleSetCache(ask: Ask): AskFacts<PolicySnapshot> {
+  let latest: PolicyContext = new Map();
+  let latestOwners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
+  return async (request) => {
     // Held here while the question is under way: another mail may bring newer rule books meanwhile.
     const known = latest;
     const { domainOwners, ownersEdition } = latestOwners;
-    const answer = await ask('facts', { ...question, ruleBooks: [...known.keys()], ownersEdition });
+    const answer = await ask('facts', { ...request, ruleBooks: [...known.keys()], ownersEdition });
     const facts = answer.ownersEdition === ownersEdition ? { ...answer, domainOwners } : answer;
     latestOwners = { domainOwners: facts.domainOwners, ownersEdition: facts.ownersEdition };
     const sent = new Map(facts.newRuleBooks.map((book) => [book.position, snapshotOf(book)]));
@@ -37,7 +37,7 @@ export function knownRuleBooks(ask: Ask): AskFacts<PolicySnapshot> {
 }
 
 /** Of each owner the newest book only. */
-function withNewer(known: Known, sent: Known): Known {
+function withNewer(known: PolicyContext, sent: PolicyContext): PolicyContext {
   const replaced = new Set([...sent.values()].map(({ owner }) => owner));
   return new Map([...[...known].filter(([, { owner }]) => !replaced.has(owner)), ...sent]);
 }

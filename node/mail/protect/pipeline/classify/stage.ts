@@ -4,15 +4,15 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleBook } from '#domain/policy/compile.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
-import { keepTlsReport } from '../../tls-received/store-report.ts';
-import type { LinePorts } from '../contracts/ports.ts';
-import type { AskFacts, Known, PolicySnapshot } from '../contracts/requests.ts';
+import { storeTlsReport } from '../../tls-received/store-report.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { AskFacts, PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import { planMail } from '../plan/decide.ts';
-import { waitForPeople, withFailedLookups } from '../plan/pending-lookups.ts';
+import { waitForDirectory, withFailedLookups } from '../plan/pending-lookups.ts';
 import { classify, keysToFind } from './classify.ts';
 import { findKeys } from './find-keys.ts';
 
-export interface Classification extends Known<PolicySnapshot> {
+export interface Classification extends PolicyContext<PolicySnapshot> {
   readonly mail: ClassifiedMail;
 }
 
@@ -20,14 +20,14 @@ export interface Classification extends Known<PolicySnapshot> {
 export async function classifyWithKeys(
   parsed: ParsedMail,
   askFacts: AskFacts<PolicySnapshot>,
-  { ask, settings }: LinePorts,
+  { ask, settings }: PipelinePorts,
 ): Promise<Classification> {
   const askPeople = (addresses: readonly string[]): Promise<null> => ask('people', { addresses });
   const first = await classify(parsed, askFacts, askPeople);
   const bookOf = (recipient: string): CompiledRuleBook => first.policyOf(recipient).book;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(first.mail))
-    waitForPeople(planMail(first.mail, bookOf), parsed.header.session.receivedAtMs, Date.now());
+    waitForDirectory(planMail(first.mail, bookOf), parsed.header.session.receivedAtMs, Date.now());
   const wanted = keysToFind(first.mail, bookOf);
   const messageId = firstValue(parsed.entity.header, 'message-id');
   const name = { spoolId: parsed.header.spoolId, messageId };
@@ -45,11 +45,11 @@ const hasUnknownUser = ({ facts, recipientFacts }: ClassifiedMail): boolean =>
 export function withAuthentication(
   mail: ClassifiedMail,
   checked: CheckedMail | null,
-  { settings }: LinePorts,
+  { settings }: PipelinePorts,
 ): ClassifiedMail {
   const result = checked
     ? { ...mail, checked, facts: { ...mail.facts, authentication: checked.words } }
     : mail;
-  keepTlsReport(result, settings.layout, Date.now());
+  storeTlsReport(result, settings.layout, Date.now());
   return result;
 }

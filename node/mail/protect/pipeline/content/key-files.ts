@@ -12,7 +12,7 @@ import type { SignMethod } from '#domain/policy/facts.ts';
 import { keyKindsOf } from '#domain/policy/plan-keys.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { armourKeys } from '#node/formats/crypto/openpgp/public-key.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 import type { KeyFiles } from '../contracts/rewritten-mail.ts';
 
 const NONE: KeyFiles = { smime: [], openpgp: [] };
@@ -20,7 +20,7 @@ const NONE: KeyFiles = { smime: [], openpgp: [] };
 /** Those that the plans ask for. */
 export async function keyFilesFor(
   { facts, plans }: PlannedMail,
-  ports: Pick<LinePorts, 'ask'>,
+  ports: Pick<PipelinePorts, 'ask'>,
 ): Promise<KeyFiles> {
   const kinds = keyKindsOf(plans);
   const { author } = facts;

@@ -4,14 +4,14 @@
 
 import { dispositionOf, fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
 import { latin1Text } from '#domain/formats/mime/text.ts';
-import { decodedBody, decodedFront } from '#domain/formats/mime/transfer.ts';
+import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isActive } from '#domain/mail/disarm-mail.ts';
 import { isUnencryptedArmour } from '#domain/mail/openpgp-structure.ts';
 import { protectionOf } from '#domain/mail/protection-kind.ts';
 import type { LeftClosed } from '#domain/mail/verdict.ts';
 import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
-import type { OpeningMail } from './content.ts';
+import type { MailContent } from './content.ts';
 
 interface ProtectedPart {
   readonly what: 'encrypted' | 'signed' | 'compressed';
@@ -20,7 +20,7 @@ interface ProtectedPart {
 }
 
 /** Null for ordinary content; its children are not looked at. */
-export function protectedPart(mail: OpeningMail): ProtectedPart | null {
+export function protectedPart(mail: MailContent): ProtectedPart | null {
   const { octets, entity } = mail;
   const type = entity.contentType.value;
   const name = fileNameOf(entity);
@@ -52,11 +52,11 @@ export const isMessageName = (entity: MimeEntity): boolean =>
 const isCmsName = (type: string, name: string): boolean =>
   /^application\/(?:x-)?pkcs7-mime$/.test(type) || /\.p7[mz]$/i.test(name);
 
-function cmsPart({ octets, entity }: OpeningMail, name: string): ProtectedPart | null {
+function cmsPart({ octets, entity }: MailContent, name: string): ProtectedPart | null {
   if (/^certs-only$/i.test(entity.contentType.parameters.get('smime-type') ?? '') || /\.p7c$/i.test(name)) {
     return null;
   }
-  switch (cmsTypeOf(decodedFront(octets, entity))) {
+  switch (cmsTypeOf(decodedPrefix(octets, entity))) {
     case 'signed':
       return { what: 'signed', form: isMessageName(entity) ? 'cms' : 'file' };
     case 'compressed':
@@ -70,7 +70,7 @@ function cmsPart({ octets, entity }: OpeningMail, name: string): ProtectedPart |
 
 const HEAD_OCTETS = 4096;
 
-function headOf({ octets, entity }: OpeningMail, octetsMax: number): string {
+function headOf({ octets, entity }: MailContent, octetsMax: number): string {
   let head = '';
   for (const piece of decodedBody(octets, entity)) {
     head += latin1Text(piece.subarray(0, octetsMax - head.length));
@@ -80,7 +80,7 @@ function headOf({ octets, entity }: OpeningMail, octetsMax: number): string {
 }
 
 /** Armoured, or binary: a packet with a session key comes first (RFC 9580 §5.1, §5.3). Keys are neither. */
-function openPgpFile(part: OpeningMail): ProtectedPart | null {
+function openPgpFile(part: MailContent): ProtectedPart | null {
   const head = headOf(part, HEAD_OCTETS);
   const armour = /^-----BEGIN PGP (MESSAGE|SIGNATURE)-----/m.exec(head)?.[1];
   if (armour === 'SIGNATURE') return { what: 'signed', form: 'file' };
@@ -93,7 +93,7 @@ function openPgpFile(part: OpeningMail): ProtectedPart | null {
 /** As in a text, armour may follow a greeting. */
 const HTML_OCTETS = 65_536;
 
-function htmlPart(part: OpeningMail): ProtectedPart | null {
+function htmlPart(part: MailContent): ProtectedPart | null {
   const armour = /(?:^|[\n>])[ \t]*-----BEGIN PGP (SIGNED )?MESSAGE-----/.exec(headOf(part, HTML_OCTETS));
   return armour && { what: armour[1] ? 'signed' : 'encrypted', form: 'html' };
 }
@@ -114,7 +114,7 @@ export function holdsMarkup(entity: MimeEntity): boolean {
  * What in a mail is still protected, the outermost of each; `why` of all of them, when that is known. The mail that a report
  * returns (RFC 6522 §3) is none of it: the reader wrote it, and it was protected for somebody else.
  */
-export function leftClosedIn({ octets, entity }: OpeningMail, why?: LeftClosed['why']): LeftClosed[] {
+export function leftClosedIn({ octets, entity }: MailContent, why?: LeftClosed['why']): LeftClosed[] {
   const found: LeftClosed[] = [];
   const hasMarkup = holdsMarkup(entity);
   const collect = (part: MimeEntity, inMail: boolean): void => {

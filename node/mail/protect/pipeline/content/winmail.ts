@@ -13,11 +13,11 @@ import type { MailFacts } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import type { UnpackWinmail } from '#domain/policy/rule-book.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, type OpeningMail } from './content.ts';
+import { entityOf, type MailContent } from './content.ts';
 import { protectedPart } from './protected-part.ts';
 
 interface Unpacked {
-  readonly mail: OpeningMail;
+  readonly mail: MailContent;
   /** For the trace: what became of each `winmail.dat`, or why it stays. */
   readonly notes: readonly string[];
   readonly hasUnread: boolean;
@@ -27,51 +27,51 @@ interface Unpacked {
 const known = new WeakMap<MimeEntity, Unpacked>();
 
 /** The same mail when it has none. */
-export function unpacked(mail: OpeningMail): Unpacked {
+export function unpacked(mail: MailContent): Unpacked {
   const found = known.get(mail.entity) ?? unpack(mail, false);
   known.set(mail.entity, found);
   return found;
 }
 
 /** For delivery. The rules use `unpacked`, because any sender can claim that a `winmail.dat` was unpacked. */
-export function unpackedOnce(mail: OpeningMail): Pick<Unpacked, 'mail' | 'notes'> {
+export function unpackedOnce(mail: MailContent): Pick<Unpacked, 'mail' | 'notes'> {
   if (!isUnpackedBefore(mail.entity)) return unpacked(mail);
   const { octets, entity } = mail;
   return { mail: { octets, entity }, notes: ['winmail.dat stays as it is: another gateway has unpacked it'] };
 }
 
 /** For a PDF, whose reader checks no signature of the mail in it. */
-export function unpackedForPdf(version: OpeningMail & Pick<Version, 'unpacked'>): OpeningMail {
+export function unpackedForPdf(version: MailContent & Pick<Version, 'unpacked'>): MailContent {
   const { octets, entity } = version;
   return version.unpacked || isUnpackedBefore(entity) ? { octets, entity } : unpack(version, true).mail;
 }
 
-function unpack({ octets, entity }: OpeningMail, insideSignatures: boolean): Unpacked {
+function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unpacked {
   const mail = { octets, entity };
   const mediaTypeOf = (name: string): string => lookup(name) ?? '';
-  const made = unpackMail(octets, entity, { newBoundary, mediaTypeOf, insideSignatures });
-  if (made?.octets == null) return { mail, notes: made?.notes ?? [], hasUnread: made !== null };
-  const read = entityOf(made.octets);
+  const result = unpackMail(octets, entity, { newBoundary, mediaTypeOf, insideSignatures });
+  if (result?.octets == null) return { mail, notes: result?.notes ?? [], hasUnread: result !== null };
+  const read = entityOf(result.octets);
   return read
     ? {
-        mail: { ...read, ...(made.outlookOnly && { outlookOnly: made.outlookOnly }) },
-        notes: made.notes,
-        hasUnread: made.hasUnread,
+        mail: { ...read, ...(result.outlookOnly && { outlookOnly: result.outlookOnly }) },
+        notes: result.notes,
+        hasUnread: result.hasUnread,
       }
     : { mail, notes: ['winmail.dat stays as it is: it has too many parts'], hasUnread: true };
 }
 
 /** Outlook may pack a mail that it has signed or encrypted; what is in it is the mail then. */
-export function withoutWrapping<M extends OpeningMail>(mail: M): M {
+export function withoutWrapping<M extends MailContent>(mail: M): M {
   if (!isWinmail(mail.entity)) return mail;
   const inner = unpacked(mail).mail;
   return protectedPart(inner) === null ? mail : { ...mail, ...inner };
 }
 
 /** For rules, which may ask for a file and for the package that it came in. */
-export function filesAndPackages(packed: OpeningMail): MailFacts['attachments'] {
+export function filesAndPackages(packed: MailContent): MailFacts['attachments'] {
   const { mail, hasUnread } = unpacked(packed).hasUnread ? unpack(packed, true) : unpacked(packed);
-  const packagesIn = ({ entity }: OpeningMail): MimeEntity[] => [...entitiesOf(entity)].filter(isWinmail);
+  const packagesIn = ({ entity }: MailContent): MimeEntity[] => [...entitiesOf(entity)].filter(isWinmail);
   return [
     ...carriedFiles(mail.octets, mail.entity, new Set(packagesIn(mail))),
     ...packagesIn(packed).map((file) => ({
@@ -83,7 +83,7 @@ export function filesAndPackages(packed: OpeningMail): MailFacts['attachments'] 
   ];
 }
 
-interface Way {
+interface CopyContext {
   readonly copy: Copy;
   /** The mail came from outside. */
   readonly outside: boolean;
@@ -93,7 +93,7 @@ interface Way {
 }
 
 /** The copy as it is to leave, before anything is signed. */
-export function unpackedCopy(version: Version, { copy, outside, toOurs, setting }: Way): Version {
+export function unpackedCopy(version: Version, { copy, outside, toOurs, setting }: CopyContext): Version {
   if (copy.untouched || version.unpacked || setting === 'never' || !hasWinmail(version)) return version;
   const { sign, encrypt } = copy.protection;
   const isChanged =
@@ -112,4 +112,4 @@ export function unpackedCopy(version: Version, { copy, outside, toOurs, setting 
   };
 }
 
-export const hasWinmail = ({ entity }: OpeningMail): boolean => [...entitiesOf(entity)].some(isWinmail);
+export const hasWinmail = ({ entity }: MailContent): boolean => [...entitiesOf(entity)].some(isWinmail);

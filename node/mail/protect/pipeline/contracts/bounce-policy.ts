@@ -6,13 +6,13 @@ import { writtenIn } from '#domain/mail/verdict.ts';
 import { forgedSender } from '#domain/policy/mail-authentication.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 
-type Ends = Pick<ProtectedMail, 'returned' | 'held'>;
+type Outcomes = Pick<ProtectedMail, 'returned' | 'held'>;
 
 /** Quarantines what would be bounced to a forged sender (RFC 5321 §6.2). */
 export function withoutBackscatter(
   { checked }: Pick<ProtectedMail, 'checked'>,
-  { returned, held }: Ends,
-): Ends {
+  { returned, held }: Outcomes,
+): Outcomes {
   const checks = forgedSender(checked);
   if (checks === null) return { returned, held };
   const quarantined = returned.map(({ recipient, failure, text }) => ({
@@ -24,7 +24,7 @@ export function withoutBackscatter(
 }
 
 /** The header of a queued copy, with what `send` needs to know for a bounce. */
-export function withBounceTerms(
+export function withBounceOptions(
   header: QueueHeader,
   mail: ProtectedMail,
   outgoing: OutgoingMail,

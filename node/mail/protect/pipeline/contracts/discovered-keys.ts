@@ -10,7 +10,7 @@ export interface MailName {
 }
 
 /** What came with a mail whose signature is valid and whose signer is its sender. */
-export interface Announced {
+export interface SignerAnnouncement {
   /** Canonical. */
   readonly address: string;
   /** SMIMECapabilities; null when the mail says nothing of them. */
@@ -42,7 +42,7 @@ export interface SentKey {
 }
 
 /** For a worker: to read what a source has for an OpenPGP key in use. */
-export interface NewsJob {
+export interface KeyUpdateJob {
   /** The key's fingerprint. */
   readonly newsOf: string;
   /** One of the key's addresses. */

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
 import type { ExtensionSettings } from '#node/formats/extensions/load-extensions.ts';
 import type { PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
-import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -26,7 +26,7 @@ export interface SpooledJob {
 export type MakePdf = (request: PdfRequest) => Promise<PdfResult>;
 
 /** What a worker thread is started with. */
-export interface LineSettings {
+export interface PipelineSettings {
   /** `protect.lookupWaitMs` and `protect.onLookupFailure`. Absent: no wait, and a bounce. */
   readonly lookups?: { readonly waitMs: number; readonly onFailure: 'bounce' | 'follow-rule' };
   readonly layout: Layout;
@@ -45,17 +45,17 @@ export interface LineSettings {
 }
 
 /** The queue, with the last step of each copy before it (DKIM, ARC). */
-export interface LeavingQueue {
-  write(copies: readonly LeavingCopy[]): Promise<void>;
+export interface OutgoingQueue {
+  write(copies: readonly OutgoingCopy[]): Promise<void>;
 }
 
-export interface LinePorts {
-  readonly settings: LineSettings;
+export interface PipelinePorts {
+  readonly settings: PipelineSettings;
   readonly ask: Ask;
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;
   readonly makePdf: MakePdf;
-  readonly queue: LeavingQueue;
+  readonly queue: OutgoingQueue;
   /** Queue ids of what has left already, from a gateway that is gone; nearly always empty. */
   readonly left: ReadonlySet<string>;
 }
@@ -65,7 +65,7 @@ export function noticeId(
   { header }: Pick<ReceivedMail, 'header'>,
   key: string,
   to: string,
-  { settings }: Pick<LinePorts, 'settings'>,
+  { settings }: Pick<PipelinePorts, 'settings'>,
 ): string {
   const digest = createHash('sha256').update(`${header.spoolId}|${key}|${to}`).digest('hex');
   return `<${digest.slice(0, 32)}@${settings.hostname}>`;

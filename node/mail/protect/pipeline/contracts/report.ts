@@ -74,7 +74,7 @@ export function quarantineReport(
   };
 }
 
-export interface Fate {
+export interface RecipientResult {
   readonly held: HeldRecipient | undefined;
   readonly returned: ReturnedRecipient | undefined;
   /** The copies that were planned for this recipient, in their order. */
@@ -82,9 +82,9 @@ export interface Fate {
 }
 
 /** What became of a mail for each of its recipients, gathered in one pass over its copies. */
-export function fatesIn(
+export function recipientResults(
   mail: Pick<ProtectedMail, 'outgoing' | 'held' | 'returned'>,
-): (address: string) => Fate {
+): (address: string) => RecipientResult {
   const held = Map.groupBy(mail.held, ({ recipient }) => recipient.address);
   const returned = Map.groupBy(mail.returned, ({ recipient }) => recipient.address);
   const copies = new Map<string, OutgoingMail[]>();

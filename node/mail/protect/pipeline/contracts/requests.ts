@@ -6,9 +6,9 @@
 import { withAddress } from '#domain/formats/address/address.ts';
 import type { CloudOrigin, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import type { Author, AuthorClaim, Stranger } from '#domain/mail/author.ts';
+import type { Author, AuthorClaim, ExternalSender } from '#domain/mail/author.ts';
 import type { ClientKeys } from '#domain/mail/classify.ts';
-import type { CloudWays } from '#domain/mail/cloud/cloud-routes.ts';
+import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
 import type { NoticeTemplate, NoticeTexts } from '#domain/partners/notices/notice-template.ts';
 import type { PasswordProblem } from '#domain/partners/pdf/password-form.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
@@ -33,10 +33,10 @@ import type { OwnCertificate, OwnOpenPgpKey } from '#node/pki/keyring/own-keys.t
 import type { SigningKeys, SigningKeysRequest } from '#node/pki/keyring/signing-keys.ts';
 import type { TimeStampRequest, TimeStampResponse } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
-import type { Announced, FoundKeys, SentKey } from './discovered-keys.ts';
+import type { FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
 
 /** Of an alert: told, told as the last one for now, or not told. */
-export type AlertTurn =
+export type AlertQuota =
   | { readonly kind: 'tell' | 'silent' }
   | { readonly kind: 'pause'; readonly count: number; readonly untilMs: number };
 
@@ -108,7 +108,7 @@ export interface RecipientKeys {
   readonly webmail?: WebmailFacts | undefined;
 }
 
-export interface FactsQuestion {
+export interface FactsRequest {
   /** MAIL FROM. */
   readonly sender: string | null;
   readonly claim: AuthorClaim;
@@ -124,7 +124,7 @@ export interface FactsQuestion {
   readonly ownersEdition?: number | undefined;
 }
 
-export interface FactsAnswer {
+export interface FactsResponse {
   /** Head of the log these facts are of. */
   readonly position: string;
   /** Another one whenever an earlier verdict on a certificate may not count any more. */
@@ -152,9 +152,9 @@ export interface FactsAnswer {
   /** Notices in the words of that person's mail domain; absent: built in. */
   readonly senderNotices?: NoticeTemplate | undefined;
   /** The mail of somebody outside that one of ours passes on; null: it is not one. */
-  readonly stranger: Stranger | null;
+  readonly stranger: ExternalSender | null;
   /** Absent: no mail server in a cloud. */
-  readonly cloud?: CloudWays | undefined;
+  readonly cloud?: CloudRouting | undefined;
   readonly recipients: readonly RecipientKeys[];
 }
 
@@ -165,7 +165,7 @@ export interface ChallengeMail {
   readonly from: string;
 }
 
-export interface Questions {
+export interface Requests {
   /** Whether an order waits for this mail. */
   challengeExpected: [ChallengeMail, boolean];
   /**
@@ -176,7 +176,7 @@ export interface Questions {
     ChallengeMail & { readonly token: string; readonly spoolId: string; readonly problem: string | null },
     { readonly response: string | null },
   ];
-  facts: [FactsQuestion, FactsAnswer];
+  facts: [FactsRequest, FactsResponse];
   /** Answered when the directories have said what they know of these people, or too late: facts say it then. */
   people: [{ addresses: readonly string[] }, null];
   signingKeys: [SigningKeysRequest, SigningKeys];
@@ -185,7 +185,7 @@ export interface Questions {
   signer: [SignerQuery, SignerResult];
   timeStamp: [TimeStampRequest, TimeStampResponse];
   /** Answered at once; whether it changed anything is nobody's business here. */
-  announced: [Announced, null];
+  announced: [SignerAnnouncement, null];
   /** As `announced`. */
   sentKey: [SentKey, null];
   /** All of them, by SHA-256 or fingerprint, are in the store; waits some seconds for those that are being recorded. */
@@ -201,33 +201,30 @@ export interface Questions {
   partnerKey: [{ fingerprint: string }, Uint8Array | null];
   /** Answered when they are recorded; `possible`: how the partner can be written to now. */
   foundKeys: [FoundKeys, { possible: readonly SignMethod[] }];
-  pdfPassword: [PdfPasswordQuestion, PdfPasswordAnswer];
-  mailbox: [MailboxQuestion, MailboxAnswer];
+  pdfPassword: [PdfPasswordRequest, PdfPasswordResponse];
+  mailbox: [MailboxRequest, MailboxResponse];
   /** Answered when the webmail servers will be told. */
-  takeBack: [TakeBackQuestion, boolean];
+  takeBack: [RecallRequest, boolean];
   /** Whether an alert is sent; `rules`: their names, as one text. */
-  alertTurn: [{ to: string; rules: string }, AlertTurn];
+  alertTurn: [{ to: string; rules: string }, AlertQuota];
   openPgpSigners: [{ addresses: readonly string[] }, OpenPgpSigners];
   /** Null: it is still that of this version. */
   mailSigning: [{ version: string }, MailSigning | null];
 }
 
-export type Ask = <Q extends keyof Questions>(
-  question: Q,
-  params: Questions[Q][0],
-) => Promise<Questions[Q][1]>;
+export type Ask = <Q extends keyof Requests>(request: Q, params: Requests[Q][0]) => Promise<Requests[Q][1]>;
 
-export const ruleBookOf = ({ recipients, ruleBook }: FactsAnswer, recipient: string): DecidingBook =>
+export const ruleBookOf = ({ recipients, ruleBook }: FactsResponse, recipient: string): DecidingBook =>
   withAddress(recipients, recipient)?.ruleBook ?? ruleBook;
 
 /** Everybody who gets a copy of a mail: its recipients, and the deputies of those who are away. */
-export function keysByAddress({ recipients }: Pick<FactsAnswer, 'recipients'>): Map<string, RecipientKeys> {
+export function keysByAddress({ recipients }: Pick<FactsResponse, 'recipients'>): Map<string, RecipientKeys> {
   const deputies = recipients.flatMap(({ absent }) => absent?.readers ?? []);
-  return new Map([...deputies, ...recipients].map((one) => [one.address, one]));
+  return new Map([...deputies, ...recipients].map((item) => [item.address, item]));
 }
 
 /** What the main thread is asked: mails and mailboxes, as the notice names them. */
-export interface TakeBackQuestion {
+export interface RecallRequest {
   /** The answer. */
   readonly spoolId: string;
   readonly sender: string;
@@ -235,7 +232,7 @@ export interface TakeBackQuestion {
 }
 
 /** What the line asks of the main thread about one recipient's mailbox in the webmail: that it is there, and what it is. */
-export interface MailboxQuestion {
+export interface MailboxRequest {
   readonly spoolId: string;
   readonly sender: string;
   readonly recipient: string;
@@ -243,7 +240,7 @@ export interface MailboxQuestion {
   readonly reset: boolean;
 }
 
-export type MailboxAnswer = { readonly senderLanguage: Language } & (
+export type MailboxResponse = { readonly senderLanguage: Language } & (
   | {
       readonly kind: 'ready';
       readonly record: MailboxRecord;
@@ -281,7 +278,7 @@ export type MailboxAnswer = { readonly senderLanguage: Language } & (
  * What the line asks of the main thread about one recipient's PDF: the password, and what goes with it. The answer
  * names where the password stands; the worker gets it from `keys` by itself.
  */
-export interface PdfPasswordQuestion {
+export interface PdfPasswordRequest {
   readonly spoolId: string;
   readonly sender: string;
   readonly recipient: string;
@@ -311,7 +308,7 @@ interface PdfLanguages {
   readonly stated: PasswordProblem | null;
 }
 
-export type PdfPasswordAnswer = PdfLanguages &
+export type PdfPasswordResponse = PdfLanguages &
   (
     | {
         readonly kind: 'ready';
@@ -340,8 +337,8 @@ export type PdfPasswordAnswer = PdfLanguages &
       }
   );
 
-export interface Known<Book> {
-  readonly facts: FactsAnswer;
+export interface PolicyContext<Book> {
+  readonly facts: FactsResponse;
   /** Of the organisation whose mail it is: what it says about whole mails counts. */
   readonly policy: Book;
   /** The one that decides about a recipient. */
@@ -349,7 +346,7 @@ export interface Known<Book> {
 }
 
 /** Policy and keys of everyone in the envelope, all of one log position. */
-export type AskFacts<Book> = (question: Omit<FactsQuestion, 'ruleBooks'>) => Promise<Known<Book>>;
+export type AskFacts<Book> = (request: Omit<FactsRequest, 'ruleBooks'>) => Promise<PolicyContext<Book>>;
 
 export interface PolicySnapshot {
   readonly book: CompiledRuleBook;

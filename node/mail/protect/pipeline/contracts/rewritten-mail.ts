@@ -7,37 +7,37 @@ import type { MailboxCopy, PlannedMail, Version } from '#domain/mail/stages.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { PdfMailbox } from '#node/pki/keys/restricted-ports.ts';
-import type { MailboxAnswer, PdfPasswordAnswer, RecipientKeys } from './requests.ts';
+import type { MailboxResponse, PdfPasswordResponse, RecipientKeys } from './requests.ts';
 
 export type KeyFiles = Readonly<Record<SignMethod, readonly SmallFile[]>>;
 
 /** The answer about one recipient, and the password where there is one. */
-export interface PdfPassed {
-  readonly answer: PdfPasswordAnswer;
+export interface PdfAccess {
+  readonly answer: PdfPasswordResponse;
   readonly password: string | null;
   /** Where the letter is read online; absent: nowhere. */
   readonly mailbox?: PdfMailbox;
 }
 
 /** The answer about one recipient, and the password from inside where its sender is to be told. */
-export interface MailboxPassed {
-  readonly answer: MailboxAnswer;
+export interface MailboxAccess {
+  readonly answer: MailboxResponse;
   readonly password: string | null;
 }
 
 /** Each group of recipients with its mail as it is to leave, but for signature and encryption. */
-export interface StampedMail extends PlannedMail {
+export interface RewrittenMail extends PlannedMail {
   /** By recipient, for those that are to get a PDF. Those whose answer waits are in no group. */
-  readonly passwords: ReadonlyMap<string, PdfPassed>;
+  readonly passwords: ReadonlyMap<string, PdfAccess>;
   /** The same for those whose mail goes into a mailbox of the webmail. */
-  readonly mailboxes: ReadonlyMap<string, MailboxPassed>;
+  readonly mailboxes: ReadonlyMap<string, MailboxAccess>;
   readonly groups: readonly CopyGroup[];
   /** Of the author, for plans that want them. */
   readonly keyFiles: KeyFiles;
 }
 
 /** Protects one group's mail with one technology: S/MIME, OpenPGP, PDF, webmail. */
-export interface OnlineLetter {
+export interface OnlineCopy {
   /** Of the copy for the mailbox, among those of the mail. */
   readonly index: number;
   readonly pieces: Iterable<Uint8Array>;
@@ -52,7 +52,7 @@ export type Protected =
       readonly sevenBit: boolean;
       readonly mailbox?: MailboxCopy;
       /** The same for a mailbox, beside it. */
-      readonly online?: OnlineLetter;
+      readonly online?: OnlineCopy;
       /** For the trace: not quite as it was asked for. */
       readonly note?: Reason;
     }

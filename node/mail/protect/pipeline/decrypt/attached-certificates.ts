@@ -14,7 +14,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import type { OpeningMail } from '../content/content.ts';
+import type { MailContent } from '../content/content.ts';
 import type { OpenContext } from './layer.ts';
 import { announce } from './report-signer.ts';
 
@@ -24,23 +24,23 @@ const FILE_BYTES_MAX = 64 * 1024; // A chain of four with long keys has 10 KB.
 const TYPES = /^application\/(?:pkix-cert|x-x509-\w+-cert|x-pkcs7-certificates|x-pem-file)$/;
 const NAMES = /\.(?:cer|crt|der|pem|p7b|p7c)$/i;
 
-export async function keepAttachedCertificates(mail: OpeningMail, context: OpenContext): Promise<void> {
+export async function reportAttachedCertificates(mail: MailContent, context: OpenContext): Promise<void> {
   const { from } = context;
   if (from === null) return;
   const certificates = [...entitiesOf(mail.entity)]
     .filter(isCertificateFile)
     .slice(0, FILES_MAX)
     .flatMap((part) => certificateFile(gather(decodedBody(mail.octets, part))).certificates);
-  const his = certificates.find(
-    (one) => !isCa(one) && bindsAddress(one, from) && allowsMailUsage(one, 'encrypt'),
+  const senderCertificate = certificates.find(
+    (item) => !isCa(item) && bindsAddress(item, from) && allowsMailUsage(item, 'encrypt'),
   );
-  if (!his) return;
+  if (!senderCertificate) return;
   await announce(context.ports.ask, {
     address: from,
     capabilities: null,
-    certificate: his.sha256,
+    certificate: senderCertificate.sha256,
     signedAtMs: null,
-    forAnswers: { certificate: his.der, others: certificates.map(({ der }) => der) },
+    forAnswers: { certificate: senderCertificate.der, others: certificates.map(({ der }) => der) },
     isAttached: true,
     mail: context.mail,
   });

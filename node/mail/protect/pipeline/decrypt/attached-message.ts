@@ -10,12 +10,12 @@ import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, gather } from '#domain/formats/mime/text.ts';
-import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import { type LayerReport, notShown, verdictOf } from '#domain/mail/verdict.ts';
-import { entityOf, type OpeningMail } from '../content/content.ts';
+import { entityOf, type MailContent } from '../content/content.ts';
 import { leftClosedIn } from '../content/protected-part.ts';
 import { disarmUnproven, isUnproven } from './disarm.ts';
 import type { Open, OpenContext, Opened } from './layer.ts';
@@ -27,12 +27,12 @@ const DEPTH_MAX = 3;
 
 const CRLF = octetsOf(asciiBytes('\r\n'));
 
-export const isEncryptedMessage = (part: OpeningMail): boolean =>
+export const isEncryptedMessage = (part: MailContent): boolean =>
   part.entity.contentType.value.startsWith('message/') &&
   leftClosedIn(part).some(({ what }) => what === 'encrypted');
 
 /** The part stays byte for byte unless something in it is decrypted. */
-export async function openAttached(part: OpeningMail, context: OpenContext, open: Open): Promise<Opened> {
+export async function openAttached(part: MailContent, context: OpenContext, open: Open): Promise<Opened> {
   const [entity] = part.entity.children;
   const { attachedDepth = 0 } = context;
   if (!entity || attachedDepth >= DEPTH_MAX) return { layers: [], content: null, left: leftClosedIn(part) };
@@ -62,24 +62,24 @@ export async function openAttached(part: OpeningMail, context: OpenContext, open
       ? { ...layer, signedInside: true as const }
       : layer,
   );
-  const told = (safe.disarmed ?? content?.disarmed) && { disarmed: true as const };
-  return { layers: marked.map(partOf), content: { ...inside, ...told }, left };
+  const flags = (safe.disarmed ?? content?.disarmed) && { disarmed: true as const };
+  return { layers: marked.map(partOf), content: { ...inside, ...flags }, left };
 }
 
 /** `forwarded=yes` keeps an attached message that is the only part from being taken for header protection (RFC 8551 §3.1). */
-function forwardedFields({ entity: { contentType, header } }: OpeningMail): Uint8Array {
+function forwardedFields({ entity: { contentType, header } }: MailContent): Uint8Array {
   const parameters = new Map([...contentType.parameters, ['forwarded', 'yes']]);
   const others = header.fields.filter((field) => isContentField(field) && field.key !== 'content-type');
   const type = structuredField('Content-Type', formatParameterised(contentType.value, parameters));
-  return Buffer.concat([type, ...others.map(endedField)]);
+  return Buffer.concat([type, ...others.map(terminatedField)]);
 }
 
 /** The decrypted content under the attached message's header, without any status that the header claims. */
 function withHeaderOf(
-  message: OpeningMail,
-  content: OpeningMail,
+  message: MailContent,
+  content: MailContent,
   layers: readonly LayerReport[],
-): OpeningMail | null {
+): MailContent | null {
   const { signature, signer } = verdictOf(layers);
   const signers = signature === 'valid' ? (signer?.addresses ?? []) : [];
   const { fields, payload } = restoreHeader(message.entity.header, content.entity, signers);

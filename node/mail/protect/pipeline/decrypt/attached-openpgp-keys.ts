@@ -20,9 +20,9 @@ import {
   importPublicKeys,
   type OpenPgpKeyDescription,
 } from '#node/formats/crypto/openpgp/public-key.ts';
-import type { OpeningMail } from '../content/content.ts';
+import type { MailContent } from '../content/content.ts';
 import type { SentKey } from '../contracts/discovered-keys.ts';
-import type { Ask, Questions } from '../contracts/requests.ts';
+import type { Ask, Requests } from '../contracts/requests.ts';
 import type { OpenContext, Opened } from './layer.ts';
 import { openLayers } from './unwrap-layers.ts';
 
@@ -43,20 +43,20 @@ const PROVEN: readonly (SignatureProblem | undefined)[] = [
 type Found = OpenPgpKeyDescription & Pick<SentKey, 'origin'> & { readonly trusted: boolean };
 
 /** As `openLayers`. */
-export async function openWithSentKeys(mail: OpeningMail, context: OpenContext): Promise<Opened> {
+export async function openWithSentKeys(mail: MailContent, context: OpenContext): Promise<Opened> {
   const opened = await openLayers(mail, context);
   const { from } = context;
   const sent = from === null ? [] : await keysIn(mail, opened.content ?? mail, from, context.atMs);
   if (from === null || sent.length === 0) return opened;
-  const news = await newsIn(sent, from, context);
-  if (news.length === 0) return opened;
-  const judged = KEY_WANTED.includes(signatureOf(opened)?.problem)
-    ? await openKnowing(news, opened, mail, context)
+  const updates = await updatesIn(sent, from, context);
+  if (updates.length === 0) return opened;
+  const result = KEY_WANTED.includes(signatureOf(opened)?.problem)
+    ? await reopenWithKeys(updates, opened, mail, context)
     : opened;
-  const signature = signatureOf(judged);
+  const signature = signatureOf(result);
   // A mail that somebody changed on its way brings no key.
-  if (signature && signature.outcome === 'not-verified' && !PROVEN.includes(signature.problem)) return judged;
-  for (const key of news) {
+  if (signature && signature.outcome === 'not-verified' && !PROVEN.includes(signature.problem)) return result;
+  for (const key of updates) {
     const { fingerprint, origin, status } = key;
     await context.ports.ask('sentKey', {
       address: from,
@@ -69,16 +69,16 @@ export async function openWithSentKeys(mail: OpeningMail, context: OpenContext):
       mail: context.mail,
     });
   }
-  return judged;
+  return result;
 }
 
-async function openKnowing(
-  news: readonly Found[],
+async function reopenWithKeys(
+  updates: readonly Found[],
   before: Opened,
-  mail: OpeningMail,
+  mail: MailContent,
   context: OpenContext,
 ): Promise<Opened> {
-  const ports = { ...context.ports, ask: alsoKnowing(context.ports.ask, news) };
+  const ports = { ...context.ports, ask: withExtraKeys(context.ports.ask, updates) };
   const again = await openLayers(mail, { ...context, ports });
   return again.content === null && before.content !== null ? before : again;
 }
@@ -89,38 +89,38 @@ const signatureOf = ({ layers }: Opened): Signature | undefined =>
   layers.findLast((layer): layer is Signature => layer.kind === 'signed' && layer.technology === 'openpgp');
 
 /** Known keys first: what an operator said of one counts. */
-function alsoKnowing(ask: Ask, news: readonly Found[]): Ask {
-  return async (question, params) => {
-    const answer = await ask(question, params);
-    if (question !== 'openPgpSigners') return answer;
-    const { keys } = answer as Questions['openPgpSigners'][1];
-    const others = keys.filter(({ fingerprint }) => !news.some((key) => key.fingerprint === fingerprint));
+function withExtraKeys(ask: Ask, updates: readonly Found[]): Ask {
+  return async (request, params) => {
+    const answer = await ask(request, params);
+    if (request !== 'openPgpSigners') return answer;
+    const { keys } = answer as Requests['openPgpSigners'][1];
+    const others = keys.filter(({ fingerprint }) => !updates.some((key) => key.fingerprint === fingerprint));
     const all = [
       ...others,
-      ...news.map(({ publicKey, fingerprint, trusted }) => ({ publicKey, fingerprint, trusted })),
+      ...updates.map(({ publicKey, fingerprint, trusted }) => ({ publicKey, fingerprint, trusted })),
     ];
     return { keys: all } as typeof answer;
   };
 }
 
 /** Keys that are not known, and known ones with what the copy adds. */
-export async function newsIn(
+export async function updatesIn(
   sent: readonly (OpenPgpKeyDescription & Pick<SentKey, 'origin'>)[],
   from: string,
   { ports, atMs }: { readonly ports: { readonly ask: Ask }; readonly atMs: number },
 ): Promise<Found[]> {
   const { keys } = await ports.ask('openPgpSigners', { addresses: [from] });
-  const news: Found[] = [];
+  const updates: Found[] = [];
   for (const key of sent) {
     const known = keys.find(({ fingerprint }) => fingerprint === key.fingerprint);
-    if (!known) news.push({ ...key, trusted: false });
+    if (!known) updates.push({ ...key, trusted: false });
     else {
       const whole = await mergeKey(known.publicKey, key.publicKey, atMs);
       const { trusted } = known;
-      if (whole) news.push({ ...(await describeKey(whole, atMs)), origin: key.origin, trusted });
+      if (whole) updates.push({ ...(await describeKey(whole, atMs)), origin: key.origin, trusted });
     }
   }
-  return news;
+  return updates;
 }
 
 /** Outlook and web mail send it as any file; what is in it decides. */
@@ -131,8 +131,8 @@ export const isOpenPgpKeyFile = (part: MimeEntity): boolean =>
   (part.children.length === 0 && KEY_FILE_NAME.test(fileNameOf(part)));
 
 async function keysIn(
-  outer: OpeningMail,
-  inner: OpeningMail,
+  outer: MailContent,
+  inner: MailContent,
   from: string,
   atMs: number,
 ): Promise<(OpenPgpKeyDescription & Pick<SentKey, 'origin'>)[]> {
@@ -146,7 +146,7 @@ async function keysIn(
   for (const { origin, bytes } of files.filter((file) => file.bytes.length <= KEY_BYTES_MAX)) {
     const { keys } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: true });
     for (const key of keys) {
-      const names = key.addresses.some((one) => addressKey(one) === addressKey(from));
+      const names = key.addresses.some((item) => addressKey(item) === addressKey(from));
       // The attached one comes first: it is whole, while the field has the smallest form.
       if (names && !found.has(key.fingerprint)) found.set(key.fingerprint, { ...key, origin });
     }
@@ -155,13 +155,13 @@ async function keysIn(
 }
 
 /** By a program, which says nothing of what its owner uses (Autocrypt Level 1 §2.3). */
-function isReply({ entity }: OpeningMail): boolean {
+function isReply({ entity }: MailContent): boolean {
   const submitted = firstValue(entity.header, 'auto-submitted') ?? '';
   return entity.contentType.value === 'multipart/report' || /^auto-replied\b/i.test(submitted);
 }
 
 /** As its sender says, but never later than it came. */
-function sentAt({ entity }: OpeningMail, receivedAtMs: number): number {
+function sentAt({ entity }: MailContent, receivedAtMs: number): number {
   const claimed = Date.parse(firstValue(entity.header, 'date') ?? '');
   return Number.isNaN(claimed) ? receivedAtMs : Math.min(claimed, receivedAtMs);
 }

@@ -20,11 +20,11 @@ import { asksForRetry } from '#domain/mail/retry-decryption.ts';
 import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, notShown, type Verdict, verdictOf, writtenIn } from '#domain/mail/verdict.ts';
 import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-book.ts';
-import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 import { unpackedOnce, withoutWrapping } from '../content/winmail.ts';
-import type { LinePorts } from '../contracts/ports.ts';
-import type { FactsAnswer, Known, PolicySnapshot, RecipientKeys } from '../contracts/requests.ts';
-import { keepAttachedCertificates } from './attached-certificates.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { FactsResponse, PolicyContext, PolicySnapshot, RecipientKeys } from '../contracts/requests.ts';
+import { reportAttachedCertificates } from './attached-certificates.ts';
 import { openWithSentKeys } from './attached-openpgp-keys.ts';
 import { disarmed, disarmUnproven } from './disarm.ts';
 import type { OpenContext, Opened } from './layer.ts';
@@ -41,8 +41,8 @@ export interface OpenPolicy {
 /** Uses the keys of envelope recipients only, never those of users whom a rule merely names. */
 export function decryptMail(
   mail: ClassifiedMail,
-  { facts, policyOf }: Known<PolicySnapshot>,
-  ports: LinePorts,
+  { facts, policyOf }: PolicyContext<PolicySnapshot>,
+  ports: PipelinePorts,
 ): Promise<OpenedMail> {
   const addresses = new Set(mail.header.envelope.recipients.map(({ address }) => address));
   const recipients = facts.recipients.filter(({ address }) => addresses.has(address));
@@ -51,28 +51,28 @@ export function decryptMail(
 
 export async function openMail(
   given: ClassifiedMail,
-  facts: FactsAnswer,
+  facts: FactsResponse,
   policyFor: (recipient: string) => OpenPolicy,
-  ports: LinePorts,
+  ports: PipelinePorts,
 ): Promise<OpenedMail> {
   const mail = given.facts.zone === 'outside' ? withoutWrapping(given) : given;
   const versions = new Map<string, Version>();
-  const asItCame: Version = {
+  const asReceived: Version = {
     octets: given.octets,
     entity: given.entity,
     verdict: NO_PROTECTION,
     opened: false,
   };
-  const asWritten = { ...asItCame, verdict: withWriter(given) };
+  const asWritten = { ...asReceived, verdict: withWriter(given) };
   const shared = new Map<string, Version>();
-  const byMeans = new Map<string, Version>();
+  const byCacheKey = new Map<string, Version>();
   const budget = newBudget();
   let forAll: Version | null = null;
   for (const recipient of facts.recipients) {
     // Inside mail is protected, not opened: nobody outside gets a decryption out of the gateway.
     const isRetry = mail.facts.zone === 'inside' && recipient.isOurs && asksForRetry(mail, recipient.address);
     if ((mail.facts.zone === 'inside' && !isRetry) || !recipient.isOurs) {
-      versions.set(recipient.address, asItCame);
+      versions.set(recipient.address, asReceived);
       continue;
     }
     if (forAll) {
@@ -80,8 +80,8 @@ export async function openMail(
       continue;
     }
     const { weakCiphers = [], unpackWinmail } = policyFor(recipient.address);
-    const means = facts.recipients.length > 1 ? meansOf(recipient, { weakCiphers, unpackWinmail }) : '';
-    const known = byMeans.get(means);
+    const cacheKey = facts.recipients.length > 1 ? cacheKeyOf(recipient, { weakCiphers, unpackWinmail }) : '';
+    const known = byCacheKey.get(cacheKey);
     if (known) {
       versions.set(recipient.address, known);
       continue;
@@ -98,20 +98,20 @@ export async function openMail(
       weakCiphers,
     };
     const opened = await (isRetry ? openLayers : openWithSentKeys)(mail, context);
-    if (!isRetry) await keepAttachedCertificates(opened.content ?? mail, context);
+    if (!isRetry) await reportAttachedCertificates(opened.content ?? mail, context);
     const version = versionOf(mail, opened, asWritten, { ports, unpacks: unpackWinmail !== 'never' });
     if (!opened.layers.some((layer) => layer.kind === 'encrypted')) forAll = version; // Nobody's keys were needed.
     const key = facts.recipients.length > 1 ? keyOf(version) : ''; // It reads the whole mail.
     const same = shared.get(key) ?? version;
     shared.set(key, same);
-    byMeans.set(means, same);
+    byCacheKey.set(cacheKey, same);
     versions.set(recipient.address, same);
   }
   return { ...given, versions };
 }
 
 /** All of a recipient that opening depends on. It is the same for those who have only the keys of their mail domain, or none. */
-function meansOf({ decryptCertificates, decryptOpenPgp }: RecipientKeys, policy: OpenPolicy): string {
+function cacheKeyOf({ decryptCertificates, decryptOpenPgp }: RecipientKeys, policy: OpenPolicy): string {
   const hash = createHash('sha256').update(JSON.stringify(policy));
   for (const { keyId, certificate } of decryptCertificates)
     hash.update(`smime ${keyId} `).update(certificate);
@@ -129,36 +129,40 @@ function withWriter({ from, header: { session } }: ClassifiedMail): Verdict {
 function versionOf(
   mail: ClassifiedMail,
   opened: Opened,
-  asItCame: Version,
-  { ports, unpacks }: { readonly ports: LinePorts; readonly unpacks: boolean },
+  asReceived: Version,
+  { ports, unpacks }: { readonly ports: PipelinePorts; readonly unpacks: boolean },
 ): Version {
   const { layers, left } = opened;
-  if (layers.length === 0 && left.length === 0) return asItCame;
-  const judged = verdictOf(layers, left);
+  if (layers.length === 0 && left.length === 0) return asReceived;
+  const layerVerdict = verdictOf(layers, left);
   const { scratch } = ports.settings.layout;
   if (!opened.content) {
     // A next hop without BINARYMIME could not take a signed binary part.
     const isBinary = mail.header.envelope.body === 'BINARYMIME';
     const encoded = isBinary ? forTransport(mail, scratch, false) : null;
-    return { ...asItCame, ...(encoded?.signatureRemoved && { ...encoded, opened: true }), verdict: judged };
+    return {
+      ...asReceived,
+      ...(encoded?.signatureRemoved && { ...encoded, opened: true }),
+      verdict: layerVerdict,
+    };
   }
   const { octets, entity } = opened.content;
   // Inner fields replace outer ones only as RFC 9788 says.
-  const signers = judged.signature === 'valid' ? (judged.signer?.addresses ?? []) : [];
+  const signers = layerVerdict.signature === 'valid' ? (layerVerdict.signer?.addresses ?? []) : [];
   const restored = restoreHeader(mail.entity.header, entity, signers);
-  const verdict = withFrom(judged, restored.fromMismatch?.inner ?? null, signers);
+  const verdict = withFrom(layerVerdict, restored.fromMismatch?.inner ?? null, signers);
   const { fields, payload } = restored;
   const header = Buffer.concat([fields, asciiBytes('\r\n')]);
   const whole = joinOctets([octetsOf(header), windowOf(octets, payload.bodyStart, payload.end)]);
   const unsent = entityOf(whole);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
-  const hasStrangers = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
-  const restoredMail = unsent && forTransport(unsent, scratch, hasStrangers);
+  const hasUntrustedParts = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
+  const restoredMail = unsent && forTransport(unsent, scratch, hasUntrustedParts);
   // Before HTML is disarmed: `winmail.dat` may hold some.
   const readable = restoredMail && unpacks ? unpackedOnce(restoredMail) : { mail: restoredMail, notes: [] };
   // Of several ciphertexts one may be a stranger's own: its HTML must not take the text of another along.
   // An OpenPGP file is decrypted beside any HTML, and may turn out to be a `winmail.dat`.
-  const isMixed = encrypted.length > 1 || (hasStrangers && encrypted[0]?.technology === 'openpgp');
+  const isMixed = encrypted.length > 1 || (hasUntrustedParts && encrypted[0]?.technology === 'openpgp');
   const isFresh = readable.mail !== null && readable.notes.length > 0;
   const harmless =
     readable.mail && isFresh && isMixed ? disarmed(readable.mail, scratch, isWinmail) : readable.mail;
@@ -166,15 +170,15 @@ function versionOf(
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
   const notes = readable.notes.length > 0 && { notes: readable.notes, unpacked: true };
   const hidesSubject = parsed !== null && isHidden(mail.entity, parsed.entity, layers);
-  const told = { ...(coversHeader && { coversHeader }), ...(hidesSubject && { hidesSubject }), ...notes };
+  const flags = { ...(coversHeader && { coversHeader }), ...(hidesSubject && { hidesSubject }), ...notes };
   const isUnsigned =
     restoredMail?.signatureRemoved || layers.some((layer) => layer.kind === 'signed' && layer.converted);
   const conversions: Conversions = {
     ...(opened.content.disarmed && { disarmed: true }),
     ...(isUnsigned && { signatureRemoved: true }),
   };
-  if (parsed) return { ...parsed, ...conversions, verdict, opened: true, ...told };
-  return { ...asItCame, verdict: verdictOf(layers.map(notShown), left) };
+  if (parsed) return { ...parsed, ...conversions, verdict, opened: true, ...flags };
+  return { ...asReceived, verdict: verdictOf(layers.map(notShown), left) };
 }
 
 /** A server on the way may have written a word in front of one that was not hidden. */
@@ -195,10 +199,14 @@ function withFrom(verdict: Verdict, inner: string | null, signers: readonly stri
  * From here on, nothing has a bare CR or LF. Returns null if the result exceeds the MIME limits, or if decrypted parts stand
  * beside a stranger's and the new line ends could reveal HTML that was not seen when they were decrypted.
  */
-function forTransport(mail: OpeningMail, scratchFolder: string, hasStrangers: boolean): OpeningMail | null {
+function forTransport(
+  mail: MailContent,
+  scratchFolder: string,
+  hasUntrustedParts: boolean,
+): MailContent | null {
   const form = transportForm(mail.octets, mail.entity);
   if (form === null) return mail;
-  if (hasStrangers && form.mayChangeStructure) return null;
+  if (hasUntrustedParts && form.mayChangeStructure) return null;
   const encoded = entityOfPieces(form.pieces, scratchFolder);
   const originals = form.unsigned.map((entity) => ({ octets: mail.octets, entity }));
   const whole = encoded && withSignedOriginals(encoded, originals);

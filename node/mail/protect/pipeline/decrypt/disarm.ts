@@ -11,15 +11,15 @@ import { holdsRichText, isKeptWinmail } from '#domain/formats/tnef/unpack-mail.t
 import { disarmMail } from '#domain/mail/disarm-mail.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 
 /** The same mail when there is nothing to disarm; null when it cannot be read again. */
 export function disarmUnproven(
-  mail: OpeningMail,
+  mail: MailContent,
   layers: readonly LayerReport[],
   scratchFolder: string,
   staysPacked = isKeptWinmail,
-): OpeningMail | null {
+): MailContent | null {
   return isUnproven(layers) ? disarmed(mail, scratchFolder, staysPacked) : mail;
 }
 
@@ -28,17 +28,17 @@ export function disarmUnproven(
  * `staysPacked`: whether a part is a `winmail.dat` that no later step unpacks. Outlook would show its HTML.
  */
 export function disarmed(
-  mail: OpeningMail,
+  mail: MailContent,
   scratchFolder: string,
   staysPacked = isKeptWinmail,
-): OpeningMail | null {
+): MailContent | null {
   const isOpaque = (part: MimeEntity): boolean => staysPacked(part) && holdsRichText(mail.octets, part);
-  const made = disarmMail(mail.octets, mail.entity, isOpaque);
-  if (made === null) return mail;
-  let read = entityOfPieces(made.pieces, scratchFolder);
-  if (read && made.originals.length > 0)
-    read = entityOf(withFiles(read.octets, read.entity, made.originals, newBoundary));
-  return read && { ...mail, ...read, ...(made.isAltered && { disarmed: true }) };
+  const result = disarmMail(mail.octets, mail.entity, isOpaque);
+  if (result === null) return mail;
+  let read = entityOfPieces(result.pieces, scratchFolder);
+  if (read && result.originals.length > 0)
+    read = entityOf(withFiles(read.octets, read.entity, result.originals, newBoundary));
+  return read && { ...mail, ...read, ...(result.isAltered && { disarmed: true }) };
 }
 
 export function isUnproven(layers: readonly LayerReport[]): boolean {

@@ -11,18 +11,18 @@ import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import type { OpeningMail } from '../content/content.ts';
+import type { MailContent } from '../content/content.ts';
 import type { MailName } from '../contracts/discovered-keys.ts';
 import type { Ask, RecipientKeys } from '../contracts/requests.ts';
 
 /** As it stands in the mail. In a larger one the entries of a thousand recipients are a fifth at most. */
-const KEPT_BYTES_MAX = 4 * 1024 * 1024;
+const CACHED_BYTES_MAX = 4 * 1024 * 1024;
 
 /** What one layer gave: its report, and what is inside. */
-export interface LayerEnd {
+export interface LayerResult {
   readonly layers: readonly LayerReport[];
   /** The entity inside; null = nothing further to look at. */
-  readonly inside: OpeningMail | null;
+  readonly inside: MailContent | null;
   /** True when `inside` replaces what the reader gets; false when it only is looked into. */
   readonly unwraps: boolean;
   /** Given: all that is inside was looked at, and this was left as it came. */
@@ -32,12 +32,12 @@ export interface LayerEnd {
 export interface Opened {
   readonly layers: readonly LayerReport[];
   /** What the reader gets instead of the content as it came; null when it stays. */
-  readonly content: OpeningMail | null;
+  readonly content: MailContent | null;
   readonly left: readonly LeftClosed[];
 }
 
 /** Opens all layers of one entity, from the outermost inwards. */
-export type Open = (mail: OpeningMail, context: OpenContext) => Promise<Opened>;
+export type Open = (mail: MailContent, context: OpenContext) => Promise<Opened>;
 
 /** What opening needs of the line's ports. */
 export interface OpeningPorts {
@@ -75,8 +75,8 @@ const bodies = new WeakMap<MimeEntity, Uint8Array | null>();
  * number, so decoding it for each would cost the square. Ciphertext only: nothing that came out of a key is kept.
  * The same array each time, which nobody may change. Null for the first who asks, as most mails have no second, and when it is large.
  */
-export function keptBody({ octets, entity }: OpeningMail): Uint8Array | null {
-  if (entity.end - entity.bodyStart > KEPT_BYTES_MAX) return null;
+export function cachedBody({ octets, entity }: MailContent): Uint8Array | null {
+  if (entity.end - entity.bodyStart > CACHED_BYTES_MAX) return null;
   const body = bodies.has(entity) ? (bodies.get(entity) ?? gather(decodedBody(octets, entity))) : null;
   bodies.set(entity, body);
   return body;

@@ -18,8 +18,8 @@ import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
 import { type InlinePiece, openInline } from '#node/formats/crypto/openpgp/inline.ts';
 import { failedReport, type OpenRequest, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
-import { entityOf, type OpeningMail } from '../content/content.ts';
-import { keptBody, type LayerEnd, type OpenContext } from './layer.ts';
+import { entityOf, type MailContent } from '../content/content.ts';
+import { cachedBody, type LayerResult, type OpenContext } from './layer.ts';
 import { fileEntity, hasExtension, insideOf, payloadOf, signedPart, textEntity } from './payload.ts';
 import { markedUnchecked, signedBySender } from './signer-validation.ts';
 
@@ -44,11 +44,11 @@ function requestOf(message: Uint8Array, context: OpenContext): OpenRequest {
   };
 }
 
-const messageIn = (part: OpeningMail): Uint8Array =>
-  keptBody(part) ?? gather(decodedBody(part.octets, part.entity));
+const messageIn = (part: MailContent): Uint8Array =>
+  cachedBody(part) ?? gather(decodedBody(part.octets, part.entity));
 
 /** RFC 3156 §4: the version part first, the message in the second. */
-export async function openPgpEncrypted(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+export async function openPgpEncrypted(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const part = mail.entity.children[1];
   if (!part || mail.entity.children.length !== 2) {
     return { layers: [failedReport('structure of multipart/encrypted')], inside: null, unwraps: false };
@@ -57,25 +57,25 @@ export async function openPgpEncrypted(mail: OpeningMail, context: OpenContext):
 }
 
 /** A part whose body is an encrypted message that holds an entity, or a file. */
-export async function openPgpMessage(part: OpeningMail, context: OpenContext): Promise<LayerEnd> {
-  const end = await openOpenPgp(requestOf(messageIn(part), context));
-  const layers = end.layers.map((layer) => withAddress(layer, context));
-  if (end.kind === 'not-opened') return { layers, inside: null, unwraps: false };
-  const payload = payloadOf(octetsOf(end.content), insideOf(part, context));
+export async function openPgpMessage(part: MailContent, context: OpenContext): Promise<LayerResult> {
+  const result = await openOpenPgp(requestOf(messageIn(part), context));
+  const layers = result.layers.map((layer) => withAddress(layer, context));
+  if (result.kind === 'not-opened') return { layers, inside: null, unwraps: false };
+  const payload = payloadOf(octetsOf(result.content), insideOf(part, context));
   if (!payload)
     return { layers: [failedReport('structure beyond the limits')], inside: null, unwraps: false };
   return { layers, inside: payload.mail, unwraps: true };
 }
 
 /** An encrypted file (`offer.pdf.pgp`): it stays a file, whatever is in it, so no text around it meets its content. */
-export async function openPgpFile(part: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+export async function openPgpFile(part: MailContent, context: OpenContext): Promise<LayerResult> {
   const message = messageIn(part);
   if (hasTextAroundArmour(message))
     return { layers: [], inside: null, unwraps: false, left: [{ what: 'encrypted', why: 'form' }] };
-  const end = await openOpenPgp(requestOf(message, context));
-  const layers = end.layers.map((layer) => withAddress(layer, context));
-  if (end.kind === 'not-opened') return { layers, inside: null, unwraps: false };
-  const file = fileEntity(decryptedName(part, end.fileName, context), [end.content]);
+  const result = await openOpenPgp(requestOf(message, context));
+  const layers = result.layers.map((layer) => withAddress(layer, context));
+  if (result.kind === 'not-opened') return { layers, inside: null, unwraps: false };
+  const file = fileEntity(decryptedName(part, result.fileName, context), [result.content]);
   return { layers, inside: entityOf(octetsOf(gather(file))), unwraps: true };
 }
 
@@ -92,7 +92,7 @@ function hasTextAroundArmour(file: Uint8Array): boolean {
  * `offer.pdf.pgp` becomes `offer.pdf`. PGP Partitioned hides the name behind `Attachment1.pgp`: the real one is in the literal
  * data packet, or in a field that Symantec's gateway saves.
  */
-function decryptedName(part: OpeningMail, literalName: string, context: OpenContext): string {
+function decryptedName(part: MailContent, literalName: string, context: OpenContext): string {
   const { fileName: outer = '' } = insideOf(part, context);
   const saved = firstValue(part.entity.header, 'x-content-pgp-universal-saved-content-description') ?? '';
   const inner = [literalName, decodeEncodedWords(saved)].map(baseName).filter((name) => name !== '');
@@ -112,7 +112,7 @@ const baseName = (name: string): string =>
  * RFC 3156 §5. The part is verified exactly as it stands, then in its canonical form: inside an encryption some programs
  * keep it with LF alone.
  */
-export async function verifyPgpSigned(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+export async function verifyPgpSigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const [content, signature] = mail.entity.children;
   if (!content || !signature) throw new Error('two children were checked');
   const octets = windowOf(mail.octets, content.start, content.end);
@@ -134,7 +134,7 @@ export async function verifyPgpSigned(mail: OpeningMail, context: OpenContext): 
 const ARMOUR_MARK = asciiBytes('-----BEGIN PGP ');
 
 /** Armour in a text body; only a body that is nothing else counts as signed or encrypted as a whole. */
-export async function openInlinePgp(mail: OpeningMail, context: OpenContext): Promise<LayerEnd | null> {
+export async function openInlinePgp(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
   const text = gather(decodedBody(mail.octets, mail.entity));
   if (Buffer.from(text.buffer, text.byteOffset, text.byteLength).indexOf(ARMOUR_MARK) < 0) return null;
   const { message: _, ...request } = requestOf(text, context);
@@ -147,8 +147,8 @@ export async function openInlinePgp(mail: OpeningMail, context: OpenContext): Pr
     return { layers, inside: null, unwraps: false, left: [{ what: 'signed', why: 'quoted' }] };
   for (const piece of protectedPieces) {
     for (const layer of piece.layers) {
-      const judged = withAddress(layer, context);
-      layers.push(found.whole ? judged : partOf(judged));
+      const checked = withAddress(layer, context);
+      layers.push(found.whole ? checked : partOf(checked));
     }
   }
   if (!found.pieces.some((piece) => piece.kind === 'opened')) return { layers, inside: null, unwraps: false };

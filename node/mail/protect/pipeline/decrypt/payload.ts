@@ -16,16 +16,16 @@ import { formatParameter, formatParameterised } from '#domain/formats/mime/param
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityPieces } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, gather, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
-import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { charsetOf, textOfUtf16 } from '#domain/mail/bare-text.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
-import type { LayerEnd, OpenContext } from './layer.ts';
+import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
+import type { LayerResult, OpenContext } from './layer.ts';
 
 export interface Payload {
-  readonly mail: OpeningMail;
+  readonly mail: MailContent;
   /** The octets are no entity as they stand: a header was written for them. */
   readonly made: boolean;
 }
@@ -53,28 +53,28 @@ export function payloadOf(octets: Octets, settings: PayloadSettings): Payload | 
     return { mail: given, made: false };
   // A long table without an empty line is beyond the limits of a header, and no header.
   if (given === null && beginsWithMimeField(octets)) return null;
-  const made = (pieces: Iterable<Uint8Array>): Payload | null => {
+  const result = (pieces: Iterable<Uint8Array>): Payload | null => {
     const mail = entityOfPieces(pieces, scratch);
     return mail && { mail, made: true };
   };
   if (given !== null && describes && !unproven) {
     const split = splitAtOddLine(octets, given);
-    if (split !== null) return made(split.chunks());
+    if (split !== null) return result(split.chunks());
   }
   const charset = charsetOf(octets.chunks());
   if (isFile && (charset !== null || !unproven)) {
     // Text that may have been altered must not open in a browser.
     const name = unproven && !PLAIN_DATA.test(fileName) ? `${fileName}.txt` : fileName;
-    return made(fileEntity(name, octets.chunks()));
+    return result(fileEntity(name, octets.chunks()));
   }
   // RFC 2046 §5.1: a part may begin with the empty line, and is plain text then.
   if (given !== null && charset === 'us-ascii' && fields.length === 0 && beginsWithEmptyLine(octets)) {
     return { mail: given, made: false };
   }
-  if (charset !== null) return made(textEntity(charset, octets.chunks()));
+  if (charset !== null) return result(textEntity(charset, octets.chunks()));
   const utf16 = octets.sizeBytes <= UTF16_BYTES_MAX ? textOfUtf16(octets.slice(0, octets.sizeBytes)) : null;
-  if (utf16 !== null) return made(textEntity('utf-8', [utf8Bytes(utf16)]));
-  return unproven ? null : made(fileEntity(fileName, octets.chunks()));
+  if (utf16 !== null) return result(textEntity('utf-8', [utf8Bytes(utf16)]));
+  return unproven ? null : result(fileEntity(fileName, octets.chunks()));
 }
 
 const PLAIN_DATA = /\.(?:txt|csv|tsv|edi|hl7|json|dat|log)$/i;
@@ -82,7 +82,7 @@ const PLAIN_DATA = /\.(?:txt|csv|tsv|edi|hl7|json|dat|log)$/i;
 export const hasExtension = (name: string): boolean => /.\.(?:[a-z][a-z\d]{0,4}|7z)$/i.test(name);
 
 /** For what was inside a CMS or OpenPGP message: a file is called as the message was, without the name of its wrapping. */
-export function insideOf(mail: OpeningMail, { ports }: OpenContext): PayloadSettings {
+export function insideOf(mail: MailContent, { ports }: OpenContext): PayloadSettings {
   const name = fileNameOf(mail.entity).replace(/\.(?:p7[mz]|pgp|gpg|asc)$/i, '');
   const fileName = /^(?:smime|encrypted|msg|)$/i.test(name) ? '' : name;
   const isFile = hasExtension(fileName) && fileName !== fileNameOf(mail.entity);
@@ -94,17 +94,17 @@ export function insideOf(mail: OpeningMail, { ports }: OpenContext): PayloadSett
  * would drop lines of it.
  */
 export function signedPart(
-  signed: OpeningMail,
+  signed: MailContent,
   layer: LayerReport,
   content: Octets,
   { ports }: OpenContext,
-): LayerEnd {
+): LayerResult {
   const payload = payloadOf(content, { scratch: ports.settings.layout.scratch });
   return { ...unwrapped(signed, layer, payload), unwraps: payload?.made ?? false };
 }
 
 /** The payload of a signature. If it was converted, it may be a signed document, so the signed object is attached. */
-export function unwrapped(signed: OpeningMail, layer: LayerReport, payload: Payload | null): LayerEnd {
+export function unwrapped(signed: MailContent, layer: LayerReport, payload: Payload | null): LayerResult {
   if (!payload?.made || layer.kind !== 'signed')
     return { layers: [layer], inside: payload?.mail ?? null, unwraps: true };
   const inside = withSignedOriginals(payload.mail, [signed]);
@@ -123,12 +123,12 @@ const beginsWithMimeField = (octets: Octets): boolean =>
   /^(?:mime-version|content-type)[ \t]*:/i.test(latin1Text(octets.slice(0, Math.min(100, octets.sizeBytes))));
 
 /** A line in the header that is no field begins the content: null when no content field stands before it. */
-function splitAtOddLine(octets: Octets, { entity }: OpeningMail): Octets | null {
+function splitAtOddLine(octets: Octets, { entity }: MailContent): Octets | null {
   // Such a line among the fields, or behind them without an empty line.
   const start = entity.header.malformed[0]?.start ?? entity.headerEnd;
   const before = entity.header.fields.filter((field) => field.start < start);
   if (!before.some(isMimeField)) return null;
-  const header = Buffer.concat([...before.map(endedField), asciiBytes('\r\n')]);
+  const header = Buffer.concat([...before.map(terminatedField), asciiBytes('\r\n')]);
   return joinOctets([octetsOf(header), windowOf(octets, start, octets.sizeBytes)]);
 }
 
@@ -179,9 +179,9 @@ export function fileEntity(name: string, content: Iterable<Uint8Array>): Iterabl
  * Each original is a multipart/signed or a CMS part. Returns null if the result exceeds the MIME limits.
  */
 export function withSignedOriginals(
-  mail: OpeningMail,
-  originals: readonly OpeningMail[],
-): OpeningMail | null {
+  mail: MailContent,
+  originals: readonly MailContent[],
+): MailContent | null {
   if (originals.length === 0) return mail;
   const files = originals.map(({ octets, entity }, i) => {
     const isCms = entity.children.length === 0;

@@ -12,17 +12,17 @@ import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mim
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { contentFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes, gather } from '#domain/formats/mime/text.ts';
-import { endedField } from '#domain/formats/mime/tidy-field.ts';
+import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { sameText } from '#domain/mail/alternative-text.ts';
 import { type LayerReport, type LeftClosed, notShown, verdictOf } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 import { holdsMarkup, isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
 import { isEncryptedMessage, openAttached } from './attached-message.ts';
 import { disarmed, disarmUnproven } from './disarm.ts';
-import type { LayerEnd, Open, OpenContext, Opened } from './layer.ts';
+import type { LayerResult, Open, OpenContext, Opened } from './layer.ts';
 import { openPgpFile, openPgpMessage, partOf } from './openpgp.ts';
 
 /** Each costs operations with private keys; people send some files with a letter. */
@@ -38,18 +38,18 @@ interface Part {
 
 /** Null when no part is protected. `open`: the way from the outermost layer inwards, for one part. */
 export async function openParts(
-  mail: OpeningMail,
+  mail: MailContent,
   context: OpenContext,
   open: Open,
-): Promise<LayerEnd | null> {
+): Promise<LayerResult | null> {
   const parts = partsOf(mail);
   const found = parts.filter(({ kind }) => kind !== 'blank' && kind !== 'ordinary');
   const [first] = found;
   if (first === undefined) return null;
   const rest = parts.filter(({ kind }) => kind === 'ordinary' || kind === 'left' || kind === 'attached');
-  const strangers = [...rest, ...parts.filter(({ kind }) => kind === 'signed')];
+  const untrusted = [...rest, ...parts.filter(({ kind }) => kind === 'signed')];
   const wrapping = parts.filter((part) => part.kind === 'ordinary' && holdsWrapper(mail, part));
-  const marked = new Set([...strangers.filter(({ entity }) => holdsMarkup(entity)), ...wrapping]);
+  const marked = new Set([...untrusted.filter(({ entity }) => holdsMarkup(entity)), ...wrapping]);
   // Beside an attached message these stay closed, so their HTML cannot be disarmed.
   const hasWrappers =
     wrapping.length > 0 || found.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
@@ -61,9 +61,9 @@ export async function openParts(
   let layers: LayerReport[] = [];
   const left: LeftClosed[] = [];
   const signers = new Set<string>();
-  const contents = new Map<Part, OpeningMail>();
+  const contents = new Map<Part, MailContent>();
   for (const [i, part] of found.entries()) {
-    const end = i < OPENED_MAX ? await openPart(part, steps) : leftAlone(part, steps);
+    const end = i < OPENED_MAX ? await openPart(part, steps) : leaveClosed(part, steps);
     // A file or text in clear beside it makes it a part; signatures of parts never speak for the whole.
     signers.add(signerOf(end.layers));
     for (const layer of end.layers)
@@ -90,7 +90,7 @@ const signedApart = (layer: LayerReport): LayerReport =>
   layer.kind === 'signed' && layer.problem === 'part-only' ? { ...layer, problem: 'signed-apart' } : layer;
 
 interface Steps {
-  readonly mail: OpeningMail;
+  readonly mail: MailContent;
   readonly context: OpenContext;
   readonly open: Open;
   /** Parts with HTML that is not out of an encryption. */
@@ -100,7 +100,7 @@ interface Steps {
 }
 
 /** A mail client may unwrap such a part and show the HTML in it. */
-const holdsWrapper = ({ octets }: OpeningMail, part: Part): boolean =>
+const holdsWrapper = ({ octets }: MailContent, part: Part): boolean =>
   [...entitiesOf(part.entity)].some(
     (entity) =>
       entity.contentType.value === 'multipart/encrypted' || protectedPart({ octets, entity })?.form === 'cms',
@@ -108,7 +108,7 @@ const holdsWrapper = ({ octets }: OpeningMail, part: Part): boolean =>
 
 const isBesideMarkup = (part: Part, { marked }: Steps): boolean => marked.size > (marked.has(part) ? 1 : 0);
 
-function partsOf(mail: OpeningMail): Part[] {
+function partsOf(mail: MailContent): Part[] {
   const { children } = mail.entity;
   const parts: Part[] = [];
   for (let i = 0; i < children.length; i++) {
@@ -127,13 +127,13 @@ function partsOf(mail: OpeningMail): Part[] {
 }
 
 /** RFC 3156 §4. Exchange keeps the two parts of an encrypted mail and makes `multipart/mixed` of it. */
-function isPgpVersion({ octets, entity }: OpeningMail): boolean {
+function isPgpVersion({ octets, entity }: MailContent): boolean {
   if (entity.contentType.value !== 'application/pgp-encrypted' || entity.end - entity.bodyStart > 200)
     return false;
   return /^\s*Version:\s*1\s*$/i.test(Buffer.from(gather(decodedBody(octets, entity))).toString('latin1'));
 }
 
-function kindOf(mail: OpeningMail): Part['kind'] {
+function kindOf(mail: MailContent): Part['kind'] {
   const found = protectedPart(mail);
   if (found === null) return isEncryptedMessage(mail) ? 'attached' : isBlank(mail) ? 'blank' : 'ordinary';
   if (found.form === 'file') return found.what === 'encrypted' ? 'file' : 'left';
@@ -141,7 +141,7 @@ function kindOf(mail: OpeningMail): Part['kind'] {
   return found.form === 'multipart' && found.what === 'signed' ? 'signed' : 'message';
 }
 
-function isBlank({ octets, entity }: OpeningMail): boolean {
+function isBlank({ octets, entity }: MailContent): boolean {
   if (entity.contentType.value !== 'text/plain' || entity.end - entity.bodyStart > 1000 || isTextFile(entity))
     return false;
   return /^[ \t\r\n]*$/.test(Buffer.from(gather(decodedBody(octets, entity))).toString('latin1'));
@@ -151,7 +151,7 @@ function isBlank({ octets, entity }: OpeningMail): boolean {
  * The armoured text of a `multipart/alternative` whose HTML says nothing else, so that nothing is lost without it. Null for
  * other parts.
  */
-export function textWithTwin({ octets, entity }: OpeningMail): MimeEntity | null {
+export function textWithTwin({ octets, entity }: MailContent): MimeEntity | null {
   const [text, html] = entity.children;
   if (
     entity.contentType.value !== 'multipart/alternative' ||
@@ -169,16 +169,16 @@ export function textWithTwin({ octets, entity }: OpeningMail): MimeEntity | null
 
 async function openPart(part: Part, steps: Steps): Promise<Opened> {
   const { mail, context, open } = steps;
-  const own: OpeningMail = { ...mail, entity: part.entity };
+  const own: MailContent = { ...mail, entity: part.entity };
   const besideMarkup = isBesideMarkup(part, steps);
   if (part.kind === 'file') return openedBy(await openPgpFile(own, context));
   if (part.kind === 'signed') return open(own, { ...context, onlyVerifies: besideMarkup });
   if (part.kind === 'attached') {
     const isSafe =
       !steps.hasWrappers && [...steps.marked].every((other) => other === part || canDisarm(other));
-    return isSafe ? openAttached(own, context, open) : leftAlone(part, steps);
+    return isSafe ? openAttached(own, context, open) : leaveClosed(part, steps);
   }
-  if (part.kind === 'left' || besideMarkup) return leftAlone(part, steps);
+  if (part.kind === 'left' || besideMarkup) return leaveClosed(part, steps);
   const opened = part.kind === 'pgp-mime' ? await openPgpMime(own, steps) : await open(own, context);
   const { scratch } = context.ports.settings.layout;
   return { ...opened, content: opened.content && disarmUnproven(opened.content, opened.layers, scratch) };
@@ -193,16 +193,16 @@ const canDisarm = ({ kind, entity }: Part): boolean =>
       : part.contentType.value === 'text/html' || !holdsMarkup(part),
   );
 
-async function openPgpMime(own: OpeningMail, { context, open }: Steps): Promise<Opened> {
+async function openPgpMime(own: MailContent, { context, open }: Steps): Promise<Opened> {
   const outer = openedBy(await openPgpMessage(own, context));
   if (!outer.content) return outer;
   const inner = await open(outer.content, context);
   return { ...inner, layers: [...outer.layers, ...inner.layers], content: inner.content ?? outer.content };
 }
 
-const openedBy = ({ layers, inside, left = [] }: LayerEnd): Opened => ({ layers, content: inside, left });
+const openedBy = ({ layers, inside, left = [] }: LayerResult): Opened => ({ layers, content: inside, left });
 
-function leftAlone(part: Part, steps: Steps): Opened {
+function leaveClosed(part: Part, steps: Steps): Opened {
   const why = part.kind !== 'left' && isBesideMarkup(part, steps) ? 'beside-html' : undefined;
   return { layers: [], content: null, left: leftClosedIn({ ...steps.mail, entity: part.entity }, why) };
 }
@@ -210,9 +210,9 @@ function leftAlone(part: Part, steps: Steps): Opened {
 /** The mail with its opened parts in their places. Of several texts none may hold HTML that takes the next one along. */
 function joined(
   parts: readonly Part[],
-  contents: ReadonlyMap<Part, OpeningMail>,
+  contents: ReadonlyMap<Part, MailContent>,
   { mail, context, marked }: Steps,
-): OpeningMail | null {
+): MailContent | null {
   const { scratch: folder } = context.ports.settings.layout;
   const texts = [...contents.keys()].filter(({ kind }) => kind !== 'file');
   const hasAttached = texts.some(({ kind }) => kind === 'attached');
@@ -225,24 +225,24 @@ function joined(
     const isUnsafe = opened ? texts.length > 1 && part.kind !== 'file' : hasAttached && marked.has(part);
     // A detached signature is over the file as it was sent.
     const name = fileNameOf(part.entity);
-    if (opened && signatures.some((one) => one.replace(DETACHED, '') === name)) written.push(original);
+    if (opened && signatures.some((item) => item.replace(DETACHED, '') === name)) written.push(original);
     const content = opened ?? (isUnsafe ? entityOf(original) : undefined);
     const safe = content && isUnsafe ? disarmed(content, folder) : content;
     if (safe === null) return null;
     isDisarmed ||= safe?.disarmed === true;
     written.push(safe ? partOctets(safe) : original);
   }
-  const made = entityOfPieces(withParts(mail, written), folder);
-  return made && isDisarmed ? { ...made, disarmed: true } : made;
+  const result = entityOfPieces(withParts(mail, written), folder);
+  return result && isDisarmed ? { ...result, disarmed: true } : result;
 }
 
 const DETACHED = /\.(?:sig|sign|asc|p7s)$/i;
 
 /** Header, preamble and epilogue stay. The boundary is new, because the sender's one may occur in what was decrypted. */
-function* withParts({ octets, entity }: OpeningMail, parts: readonly Octets[]): Generator<Uint8Array> {
+function* withParts({ octets, entity }: MailContent, parts: readonly Octets[]): Generator<Uint8Array> {
   const boundary = newBoundary();
   const { value, parameters } = entity.contentType;
-  yield* entity.header.fields.filter(({ key }) => key !== 'content-type').map(endedField);
+  yield* entity.header.fields.filter(({ key }) => key !== 'content-type').map(terminatedField);
   yield structuredField(
     'Content-Type',
     formatParameterised(value, new Map([...parameters, ['boundary', boundary]])),
@@ -262,7 +262,7 @@ function* withParts({ octets, entity }: OpeningMail, parts: readonly Octets[]): 
 }
 
 /** Only its content fields: a part has no sender and no subject. */
-function partOctets({ octets, entity }: OpeningMail): Octets {
+function partOctets({ octets, entity }: MailContent): Octets {
   const header = Buffer.concat([contentFields(entity, null), asciiBytes('\r\n')]);
   return joinOctets([octetsOf(header), windowOf(octets, entity.bodyStart, entity.end)]);
 }

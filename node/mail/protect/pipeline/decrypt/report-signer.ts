@@ -11,24 +11,24 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import type { Announced } from '../contracts/discovered-keys.ts';
+import type { SignerAnnouncement } from '../contracts/discovered-keys.ts';
 import type { Ask } from '../contracts/requests.ts';
 
-const SAID_MS = 5 * 60_000; // A partner that was forgotten meanwhile is known again within five minutes.
-const SAID_MAX = 1000; // Frequent senders, per thread.
+const CACHE_TTL_MS = 5 * 60_000; // A partner that was forgotten meanwhile is known again within five minutes.
+const CACHE_ENTRIES_MAX = 1000; // Frequent senders, per thread.
 
 /** The last announcement for each address. */
-const said = new LRUCache<string, string>({ max: SAID_MAX, ttl: SAID_MS });
+const lastAnnounced = new LRUCache<string, string>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
-export async function announce(ask: Ask, announced: Announced): Promise<void> {
+export async function announce(ask: Ask, announced: SignerAnnouncement): Promise<void> {
   const { address } = announced;
   const what = summaryOf(announced);
-  if (said.get(address) === what) return;
-  said.set(address, what);
+  if (lastAnnounced.get(address) === what) return;
+  lastAnnounced.set(address, what);
   await ask('announced', announced);
 }
 
-function summaryOf({ capabilities, certificate, forAnswers }: Announced): string {
+function summaryOf({ capabilities, certificate, forAnswers }: SignerAnnouncement): string {
   const octets = (parameters: Uint8Array | null): string =>
     parameters === null ? '' : Buffer.from(parameters).toString('hex');
   const reads = capabilities?.map(({ oid, parameters }) => `${oid}=${octets(parameters)}`) ?? [];
@@ -45,21 +45,21 @@ function summaryOf({ capabilities, certificate, forAnswers }: Announced): string
  * two, one to sign and one to encrypt, do not always have a program that names the second.
  * `sent`: DER. Whether it is trusted is not judged here.
  */
-export function certificateForAnswers(
+export function certificateForReplies(
   signer: Pick<SignerReport, 'certificate' | 'encryptionCertificate'>,
   sent: readonly Uint8Array[],
   address: string,
-): Announced['forAnswers'] {
+): SignerAnnouncement['forAnswers'] {
   const { certificate: own, encryptionCertificate: named } = signer;
   if (own === null) return null;
   const serves = (certificate: X509Certificate): boolean =>
     !isCa(certificate) && allowsMailUsage(certificate, 'encrypt') && bindsAddress(certificate, address);
-  const chosen = [named, own].find((one) => one !== null && serves(one));
+  const chosen = [named, own].find((item) => item !== null && serves(item));
   const found =
     chosen ??
     sent
       .flatMap(readable)
-      .filter((one) => one.subject.key === own.subject.key && serves(one))
+      .filter((item) => item.subject.key === own.subject.key && serves(item))
       .reduce<X509Certificate | null>((a, b) => (a !== null && a.notAfterMs >= b.notAfterMs ? a : b), null);
   return found ? { certificate: found.der, others: sent } : null;
 }

@@ -19,28 +19,28 @@ import type { OpenContext } from './layer.ts';
 
 const CLOCK_SKEW_MS = 5 * 60_000; // An authority's clock may be ahead of ours; a stamp of tomorrow proves nothing.
 
-const KEPT_MS = 10_000;
-const KEPT_MAX = 500; // Busy partners of a thread; some hundred octets each.
+const CACHE_TTL_MS = 10_000;
+const CACHE_ENTRIES_MAX = 500; // Busy partners of a thread; some hundred octets each.
 const TIME_STEP_MS = 60_000; // Mails of the same minute are judged as of the same time.
 
-const judged = new LRUCache<string, SignerResult>({ max: KEPT_MAX, ttl: KEPT_MS });
+const cache = new LRUCache<string, SignerResult>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
 /** `knowledge`: of the facts that the mail goes by; null: always asks. */
-export async function judgedSigner(
+export async function validateSigner(
   ask: Ask,
-  question: SignerQuery,
+  request: SignerQuery,
   knowledge: string | null,
 ): Promise<SignerResult> {
-  if (knowledge === null) return ask('signer', question);
+  if (knowledge === null) return ask('signer', request);
   const hash = createHash('sha256');
-  for (const der of [question.certificate, ...question.others]) hash.update(`${der.length} `).update(der);
+  for (const der of [request.certificate, ...request.others]) hash.update(`${der.length} `).update(der);
   // Against a revocation a second counts.
-  const time = question.isProven ? `at ${question.atMs}` : Math.floor(question.atMs / TIME_STEP_MS);
-  const key = `${knowledge} ${question.purpose ?? ''} ${time} ${hash.digest('base64')}`;
-  const known = judged.get(key);
+  const time = request.isProven ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
+  const key = `${knowledge} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
+  const known = cache.get(key);
   if (known) return known;
-  const answer = await ask('signer', question);
-  judged.set(key, answer);
+  const answer = await ask('signer', request);
+  cache.set(key, answer);
   return answer;
 }
 
@@ -63,8 +63,8 @@ export async function timeStampOf(
       continue;
     }
     const { certificate, certificates: others } = stamp;
-    const question = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
-    const { problem, identity } = await judgedSigner(ports.ask, question, knowledge);
+    const request = { certificate: certificate.der, others, atMs, purpose: 'time-stamp' } as const;
+    const { problem, identity } = await validateSigner(ports.ask, request, knowledge);
     if (problem === null) return { outcome: 'valid', atMs: stamp.atMs, authority: identity.name };
     report = { outcome: 'not-trusted', authority: identity.name };
   }
@@ -98,7 +98,7 @@ export function signedBySender(layer: SignedLayer, { from, sender }: OpenContext
   // The missing CA certificate could not make it the sender's signature.
   if (layer.problem === 'issuer-unavailable' && bound < 0) return { ...known, problem: 'not-trusted' };
   if (layer.outcome !== 'valid' || bound >= 0) return known;
-  const isNamedGateway = from !== null && addresses.some((one) => domainOfKeys(one) === domainOf(from));
+  const isNamedGateway = from !== null && addresses.some((item) => domainOfKeys(item) === domainOf(from));
   const problem =
     from === null ? 'from-ambiguous' : isNamedGateway ? 'gateway-not-trusted' : 'address-mismatch';
   const onBehalf = from !== null && at >= 0;

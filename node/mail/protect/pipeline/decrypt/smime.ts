@@ -6,7 +6,7 @@
 
 import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { windowOf } from '#domain/formats/mime/octets.ts';
-import { decodedBody, decodedFront } from '#domain/formats/mime/transfer.ts';
+import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
 import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
@@ -16,22 +16,22 @@ import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-sig
 import type { SeenRecipients } from '#node/formats/crypto/cms/recipient-cache.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import type { OpeningMail } from '../content/content.ts';
+import type { MailContent } from '../content/content.ts';
 import { isMessageName } from '../content/protected-part.ts';
-import { keptBody, type LayerEnd, type OpenContext } from './layer.ts';
+import { cachedBody, type LayerResult, type OpenContext } from './layer.ts';
 import { insideOf, payloadOf, signedPart, unwrapped } from './payload.ts';
-import { announce, certificateForAnswers } from './report-signer.ts';
+import { announce, certificateForReplies } from './report-signer.ts';
 import {
   domainOf,
-  judgedSigner,
   signedBySender,
   timeStampOf,
+  validateSigner,
   withoutRevocationCheck,
 } from './signer-validation.ts';
 
-export async function openCms(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+export async function openCms(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const cms = (): Iterable<Uint8Array> => decodedBody(mail.octets, mail.entity);
-  switch (cmsTypeOf(decodedFront(mail.octets, mail.entity))) {
+  switch (cmsTypeOf(decodedPrefix(mail.octets, mail.entity))) {
     case 'signed':
       return openOpaque(mail, cms, context);
     case 'compressed':
@@ -46,11 +46,11 @@ type Source = () => Iterable<Uint8Array>;
 /** An entity is opened once for each recipient of the mail. */
 const seenIn = new WeakMap<MimeEntity, SeenRecipients>();
 
-async function openEncrypted(mail: OpeningMail, cms: Source, context: OpenContext): Promise<LayerEnd> {
+async function openEncrypted(mail: MailContent, cms: Source, context: OpenContext): Promise<LayerResult> {
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
   const seen = seenIn.get(mail.entity) ?? {};
   seenIn.set(mail.entity, seen);
-  const kept = keptBody(mail);
+  const kept = cachedBody(mail);
   const report = await openEnvelope({
     cms: kept ? () => [kept] : cms,
     seen,
@@ -72,7 +72,7 @@ async function openEncrypted(mail: OpeningMail, cms: Source, context: OpenContex
     ...(reason ? { reason } : {}),
     ...(report.unknownMethod ? { unknownMethod: report.unknownMethod } : {}),
   });
-  const closed = (outcome: 'no-key' | 'failed', reason: string | null): LayerEnd => {
+  const closed = (outcome: 'no-key' | 'failed', reason: string | null): LayerResult => {
     scratch.close();
     return { layers: [layer(outcome, reason)], inside: null, unwraps: false };
   };
@@ -85,7 +85,7 @@ async function openEncrypted(mail: OpeningMail, cms: Source, context: OpenContex
   return { layers: [layer('opened', null)], inside: payload.mail, unwraps: true };
 }
 
-async function openOpaque(mail: OpeningMail, cms: Source, context: OpenContext): Promise<LayerEnd> {
+async function openOpaque(mail: MailContent, cms: Source, context: OpenContext): Promise<LayerResult> {
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
   const report = readSigned({
     cms: cms(),
@@ -109,7 +109,7 @@ async function openOpaque(mail: OpeningMail, cms: Source, context: OpenContext):
  * RFC 8551 §3.5.3. The first part exactly as it stands is what was signed, or its canonical form (§3.1.1): inside an
  * encryption some programs keep it with LF alone.
  */
-export async function verifyCmsSigned(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+export async function verifyCmsSigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const [content, signature] = mail.entity.children;
   if (!content || !signature) throw new Error('two children were checked');
   const octets = windowOf(mail.octets, content.start, content.end);
@@ -134,14 +134,14 @@ async function signatureLayer(report: SignedReport, context: OpenContext): Promi
   let isUnchecked = false;
   const timeStamp = signer ? await timeStampOf(signer, context) : null;
   if (signer?.certificate) {
-    const question = {
+    const request = {
       certificate: signer.certificate.der,
       others: report.certificates,
       ...(timeStamp?.outcome === 'valid'
         ? ({ atMs: timeStamp.atMs, isProven: true } as const)
         : { atMs: context.atMs }),
     };
-    const answer = await judgedSigner(context.ports.ask, question, context.knowledge);
+    const answer = await validateSigner(context.ports.ask, request, context.knowledge);
     const gatewayOf = context.from === null ? null : domainOf(context.from);
     const isIn = (domains: readonly string[] = []): boolean =>
       gatewayOf !== null && domains.includes(gatewayOf);
@@ -175,7 +175,7 @@ async function signatureLayer(report: SignedReport, context: OpenContext): Promi
       capabilities: isUnchecked ? null : signer.capabilities,
       certificate: identity?.fingerprint ?? '',
       signedAtMs: signer.signingTimeMs,
-      forAnswers: certificateForAnswers(signer, report.certificates, context.from),
+      forAnswers: certificateForReplies(signer, report.certificates, context.from),
       mail: context.mail,
     });
   }
@@ -185,7 +185,7 @@ async function signatureLayer(report: SignedReport, context: OpenContext): Promi
 /** A signature over SHA-1 is never valid. */
 const isWeakDigest = (name: string): boolean => name === 'SHA-1';
 
-async function openCompressed(mail: OpeningMail, cms: Source, context: OpenContext): Promise<LayerEnd> {
+async function openCompressed(mail: MailContent, cms: Source, context: OpenContext): Promise<LayerResult> {
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
   const { budget } = context;
   const report = await readCompressed({

@@ -8,10 +8,10 @@ import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
 import { signatureTechnology } from '#domain/mail/protection-kind.ts';
 import type { LayerReport, Technology } from '#domain/mail/verdict.ts';
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
-import type { OpeningMail } from '../content/content.ts';
+import type { MailContent } from '../content/content.ts';
 import { isTextFile, leftClosedIn, protectedPart } from '../content/protected-part.ts';
 import { isEncryptedMessage, openAttached } from './attached-message.ts';
-import type { LayerEnd, OpenContext, Opened } from './layer.ts';
+import type { LayerResult, OpenContext, Opened } from './layer.ts';
 import { openInlinePgp, openPgpEncrypted, openPgpFile, partOf, verifyPgpSigned } from './openpgp.ts';
 import { openParts, textWithTwin } from './protected-parts.ts';
 import { markedUnchecked } from './signer-validation.ts';
@@ -26,25 +26,25 @@ export function newBudget(): DecompressionBudget {
   return { remainingBytes: DECOMPRESSED_BYTES_MAX };
 }
 
-export async function openLayers(mail: OpeningMail, context: OpenContext): Promise<Opened> {
+export async function openLayers(mail: MailContent, context: OpenContext): Promise<Opened> {
   let layers: LayerReport[] = [];
-  let current: OpeningMail = mail;
-  let content: OpeningMail | null = null;
-  for (let turn = 0; turn < LAYERS_MAX; turn++) {
+  let current: MailContent = mail;
+  let content: MailContent | null = null;
+  for (let pass = 0; pass < LAYERS_MAX; pass++) {
     // A signature around the whole mail stays for the reader's own program, unless something encrypted is inside.
     const stays = content === null && layers.length > 0;
-    if ((turn > 0 && context.onlyVerifies) || (stays && !opensInside(current))) break;
-    const end = await openOne(current, context);
-    if (!end) break;
-    layers = [...layers.map((outer) => aroundOpened(outer, end.layers)), ...end.layers];
-    if (end.inside && (end.unwraps || content !== null)) content = end.inside;
-    if (!end.inside || end.left) return { layers, content, left: end.left ?? [] };
-    current = end.inside;
+    if ((pass > 0 && context.onlyVerifies) || (stays && !opensInside(current))) break;
+    const result = await openOne(current, context);
+    if (!result) break;
+    layers = [...layers.map((outer) => aroundOpened(outer, result.layers)), ...result.layers];
+    if (result.inside && (result.unwraps || content !== null)) content = result.inside;
+    if (!result.inside || result.left) return { layers, content, left: result.left ?? [] };
+    current = result.inside;
   }
   return { layers, content, left: leftClosedIn(current, context.onlyVerifies ? 'beside-html' : undefined) };
 }
 
-function opensInside(mail: OpeningMail): boolean {
+function opensInside(mail: MailContent): boolean {
   const root = protectedPart(mail);
   if (root !== null) return root.what !== 'signed' || root.form !== 'inline';
   return leftClosedIn(mail).some(({ what }) => what === 'encrypted');
@@ -71,13 +71,15 @@ function aroundOpened(outer: LayerReport, inner: readonly LayerReport[]): LayerR
 }
 
 /** Null when the entity is not protected. */
-async function openOne(mail: OpeningMail, context: OpenContext): Promise<LayerEnd | null> {
+async function openOne(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
   // Some filters replace the whole body with armour and leave the multipart header in place.
   const { contentType, children } = mail.entity;
   if (children.length === 0 && /^multipart\/(?:mixed|alternative|related)$/.test(contentType.value)) {
-    const end = await openInlinePgp(mail, context);
+    const result = await openInlinePgp(mail, context);
     // Text around the armour may be parts under another boundary, which must not become plain text.
-    return end?.layers.some((layer) => layer.kind === 'encrypted' && layer.whole !== false) ? end : null;
+    return result?.layers.some((layer) => layer.kind === 'encrypted' && layer.whole !== false)
+      ? result
+      : null;
   }
   switch (contentType.value) {
     case 'application/pkcs7-mime':
@@ -108,13 +110,13 @@ async function openOne(mail: OpeningMail, context: OpenContext): Promise<LayerEn
 }
 
 /** Named after the file in it, like `invoice.xml.p7m`. The signature belongs to that file and stays with it. */
-function isSignedDocument(mail: OpeningMail): boolean {
+function isSignedDocument(mail: MailContent): boolean {
   if (/^(?:[^.]*|[^.]*\.p7[mz]|smime\.\w+)$/i.test(fileNameOf(mail.entity))) return false;
   return (protectedPart(mail)?.what ?? 'signed') === 'signed';
 }
 
 /** Some gateways lose the type and keep the name (RFC 8551 §3.2.1). */
-async function openFile(mail: OpeningMail, context: OpenContext): Promise<LayerEnd | null> {
+async function openFile(mail: MailContent, context: OpenContext): Promise<LayerResult | null> {
   if (mail.entity.children.length > 0 || isSignedDocument(mail)) return null;
   const found = protectedPart(mail);
   if (found?.form === 'cms' || (found?.form === 'file' && /\.p7m$/i.test(fileNameOf(mail.entity))))
@@ -122,14 +124,14 @@ async function openFile(mail: OpeningMail, context: OpenContext): Promise<LayerE
   return found?.form === 'file' && found.what === 'encrypted' ? openPgpFile(mail, context) : null;
 }
 
-async function verifySigned(mail: OpeningMail, context: OpenContext): Promise<LayerEnd> {
+async function verifySigned(mail: MailContent, context: OpenContext): Promise<LayerResult> {
   const technology = signatureTechnology(mail.entity) ?? 'smime';
   if (mail.entity.children.length !== 2 || hasPartInEpilogue(mail.octets, mail.entity))
     return malformedSignature(technology);
   return technology === 'openpgp' ? verifyPgpSigned(mail, context) : verifyCmsSigned(mail, context);
 }
 
-function malformedSignature(technology: Technology): LayerEnd {
+function malformedSignature(technology: Technology): LayerResult {
   const layer: LayerReport = {
     kind: 'signed',
     technology,

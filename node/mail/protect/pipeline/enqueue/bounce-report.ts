@@ -9,13 +9,13 @@ import { reportLanguages, translations } from '#domain/mail/report-texts.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import { writtenIn } from '#domain/mail/verdict.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
-import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
-import type { LinePorts } from '../contracts/ports.ts';
-import { asKnown, queueHeader } from './queue-header.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import { queueHeader, withReportedAddress } from './queue-header.ts';
 
 /** What a report to the sender is made of. */
-export interface ReturnedMail
+export interface BouncedMail
   extends Pick<
     ProtectedMail,
     | 'header'
@@ -34,7 +34,7 @@ export interface ReturnedMail
 }
 
 /** One report to the sender for all recipients that the mail could not go to (RFC 3464); quotes nothing but headers. */
-export function returnReport(mail: ReturnedMail, ports: Pick<LinePorts, 'settings'>): LeavingCopy | null {
+export function buildBounce(mail: BouncedMail, ports: Pick<PipelinePorts, 'settings'>): OutgoingCopy | null {
   const { smtpUtf8, dsn } = mail.header.envelope;
   const sender = mail.header.envelope.sender ?? mail.facts.author;
   const returned = mail.returned.filter((r) => !r.recipient.notify?.includes('NEVER'));
@@ -59,9 +59,9 @@ export function returnReport(mail: ReturnedMail, ports: Pick<LinePorts, 'setting
     original: mail.entity.header,
     // RFC 8689 §5; and what a partner wrote behind a sign-in is not quoted in her open mailbox.
     opened: mail.isSecret || mail.header.envelope.requireTls || writtenIn(mail.header.session) !== null,
-    own: mail.senderNotices && returnedWords(mail.senderNotices),
+    own: mail.senderNotices && bounceTexts(mail.senderNotices),
     recipients: returned.map((r) => ({
-      address: asKnown(r.recipient, mail, ports).knownAs ?? r.recipient.address,
+      address: withReportedAddress(r.recipient, mail, ports).knownAs ?? r.recipient.address,
       orcpt: r.recipient.orcpt ?? null,
       status: enhancedCode(r.failure),
       text: r.text || translations(`failures.${r.failure}`),
@@ -83,7 +83,7 @@ export function returnReport(mail: ReturnedMail, ports: Pick<LinePorts, 'setting
   return { header: reported, pieces, writtenBy: 'gateway' };
 }
 
-const returnedWords = ({ en, de, nl, fr }: NoticeTemplate): Record<Language, NoticeText> => ({
+const bounceTexts = ({ en, de, nl, fr }: NoticeTemplate): Record<Language, NoticeText> => ({
   en: en.returned,
   de: de.returned,
   nl: nl.returned,

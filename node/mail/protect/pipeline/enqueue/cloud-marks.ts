@@ -1,18 +1,18 @@
 /** Marks the copies that go to a mail server in a cloud, so that they are known when they come round again. */
 
 import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
+import { type CloudRouting, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
 import { makeMark } from '#domain/mail/cloud/loop-mark.ts';
-import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 
 const HEADER_END = '\r\n\r\n';
 
 export async function markCopies(
-  copies: readonly LeavingCopy[],
-  ways: CloudWays | undefined,
+  copies: readonly OutgoingCopy[],
+  ways: CloudRouting | undefined,
   keys: Pick<KeysPort, 'mac'>,
-): Promise<readonly LeavingCopy[]> {
+): Promise<readonly OutgoingCopy[]> {
   if (!ways) return copies;
   return Promise.all(
     copies.map(async (copy) => {
@@ -23,7 +23,11 @@ export async function markCopies(
   );
 }
 
-async function marked(copy: LeavingCopy, ways: CloudWays, keys: Pick<KeysPort, 'mac'>): Promise<LeavingCopy> {
+async function marked(
+  copy: OutgoingCopy,
+  ways: CloudRouting,
+  keys: Pick<KeysPort, 'mac'>,
+): Promise<OutgoingCopy> {
   const { recipients } = copy.header.envelope;
   const places = new Set(
     recipients.flatMap(({ address, comesBack }) => (comesBack ? [] : (placeOf(address, ways) ?? []))),

@@ -8,30 +8,34 @@ import type { MailboxCopy, OutgoingNotice, ProtectedMail } from '#domain/mail/st
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { describeReasons, type Reason, uniqueReasons } from '#domain/policy/reasons.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
-import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import { dropStaleHolds } from '#node/storage/spool/hold-folder.ts';
-import { withBounceTerms } from '../contracts/bounce-policy.ts';
-import type { LinePorts } from '../contracts/ports.ts';
-import { type Fate, fatesIn, type RecipientReport } from '../contracts/report.ts';
-import { returnReport } from './bounce-report.ts';
+import { withBounceOptions } from '../contracts/bounce-policy.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import { type RecipientReport, type RecipientResult, recipientResults } from '../contracts/report.ts';
+import { buildBounce } from './bounce-report.ts';
 import { markCopies } from './cloud-marks.ts';
 import { type HoldReason, holdMail } from './quarantine.ts';
-import { asKnown, queueHeader, withWay } from './queue-header.ts';
+import { queueHeader, withReentry, withReportedAddress } from './queue-header.ts';
 
 const BYTES_MAX = 1024 * 1024; // Each attempt to send the other one reads it.
 
-export interface Relayed {
+export interface Enqueued {
   readonly recipients: readonly RecipientReport[];
   /** Queue ids of what goes back to the sender. */
   readonly reports: readonly string[];
 }
 
 /** `again`: an earlier try of this mail may have held what is not held any more. */
-export async function relayMail(mail: ProtectedMail, again: boolean, ports: LinePorts): Promise<Relayed> {
+export async function enqueueMail(
+  mail: ProtectedMail,
+  again: boolean,
+  ports: PipelinePorts,
+): Promise<Enqueued> {
   const { header } = mail;
-  const copies: LeavingCopy[] = [];
-  const following = new Map<number, LeavingCopy>();
+  const copies: OutgoingCopy[] = [];
+  const following = new Map<number, OutgoingCopy>();
   const byRecipient = new Map<string, RecipientReport['copies'][number][]>();
   const plans = new Map(mail.plans.map((plan) => [plan.recipient, plan]));
   const onHold = onHoldIn(ports.left);
@@ -41,7 +45,7 @@ export async function relayMail(mail: ProtectedMail, again: boolean, ports: Line
     const envelope = {
       ...header.envelope,
       recipients: outgoing.recipients.map((recipient) => ({
-        ...withWay(asKnown(recipient, mail, ports), mail, outgoing.plannedFor[0]),
+        ...withReentry(withReportedAddress(recipient, mail, ports), mail, outgoing.plannedFor[0]),
         // Its sender knows nothing of such a copy, and later servers would tell him where it went (RFC 3461 §4.1).
         ...(outgoing.beside && { notify: ['NEVER'] as const }),
       })),
@@ -53,9 +57,9 @@ export async function relayMail(mail: ProtectedMail, again: boolean, ports: Line
           : header.envelope.dsn,
     };
     const queued = queueHeader(mail, queueId, envelope, outgoing.zone, outgoing.beside ? 'copy' : 'mail');
-    const copy: LeavingCopy = {
+    const copy: OutgoingCopy = {
       header: {
-        ...withBounceTerms(queued, mail, outgoing),
+        ...withBounceOptions(queued, mail, outgoing),
         ...(needsNoTls(mail.entity.header, envelope) && { ignoresTlsDemands: true }),
         ...(addresses.some((address) => onHold.has(address)) && { onHold: true }),
       },
@@ -79,12 +83,12 @@ export async function relayMail(mail: ProtectedMail, again: boolean, ports: Line
       const { deliverTo } = own ?? outgoing.copy;
       const list = byRecipient.get(planned) ?? [];
       byRecipient.set(planned, list);
-      list.push({ queueId, deliverTo, protection: protectionWord(outgoing.copy) });
+      list.push({ queueId, deliverTo, protection: protectionLabel(outgoing.copy) });
     }
   }
   // A subject that the rule hides from outsiders stands in no notice either.
   const isSecret = mail.plans.some(({ asks }) => asks?.hidesSubject);
-  const report = returnReport({ ...mail, isSecret }, ports);
+  const report = buildBounce({ ...mail, isSecret }, ports);
   const notices = mail.notices.map((notice, i) => noticeCopy(mail, notice, i));
   if (report) notices.push(report);
   copies.push(...notices);
@@ -92,19 +96,19 @@ export async function relayMail(mail: ProtectedMail, again: boolean, ports: Line
   const { layout } = ports.settings;
   const kept = new Set<string>();
   for (const { recipients, ...why } of heldByReason(mail)) {
-    kept.add((await holdMail(layout, withTold(mail), mail.octets, recipients, why)).holdId);
+    kept.add((await holdMail(layout, withNotified(mail), mail.octets, recipients, why)).holdId);
   }
   if (again) {
     const all = header.envelope.recipients.map((r) => r.address);
     dropStaleHolds(layout, header.spoolId, all, kept);
   }
   // Of an adopted mail some copies have left already, from the gateway that is gone.
-  const leaving = stillToLeave(copies, ports.left);
-  await ports.queue.write(await markCopies(leaving, mail.cloud, ports.keys));
-  const fateOf = fatesIn(mail);
+  const outgoingOf = unsentCopies(copies, ports.left);
+  await ports.queue.write(await markCopies(outgoingOf, mail.cloud, ports.keys));
+  const resultOf = recipientResults(mail);
   return {
     recipients: mail.plans.map((plan) =>
-      recipientReport(plan, fateOf(plan.recipient), byRecipient.get(plan.recipient) ?? []),
+      recipientReport(plan, resultOf(plan.recipient), byRecipient.get(plan.recipient) ?? []),
     ),
     reports: notices.map(({ header: { queueId } }) => queueId),
   };
@@ -115,13 +119,13 @@ export async function relayMail(mail: ProtectedMail, again: boolean, ports: Line
  * when another server does not take its copy, an operator is told.
  */
 function mailboxCopies(
-  { header, pieces }: LeavingCopy,
+  { header, pieces }: OutgoingCopy,
   { servers, delivery, headerBytes, announcement }: MailboxCopy,
   mail: ProtectedMail,
-  next: LeavingCopy | undefined,
-): LeavingCopy[] {
-  const told = announcement ? [noticeCopy(mail, announcement, mail.notices.length)] : [];
-  const followedBy = next ? [...told, next] : told;
+  next: OutgoingCopy | undefined,
+): OutgoingCopy[] {
+  const notified = announcement ? [noticeCopy(mail, announcement, mail.notices.length)] : [];
+  const followedBy = next ? [...notified, next] : notified;
   const ids = servers.map((server, i) => (i > 0 ? `${header.queueId}.${server}` : header.queueId));
   return servers.map((server, i) => ({
     header: {
@@ -138,7 +142,7 @@ function mailboxCopies(
  * The mail domain that may sign it: of From, when one of ours has written the mail. What came in from outside and is passed
  * on has no author here, whatever its From says (domain/mail/author.ts).
  */
-function writerOf({ from, facts: { author } }: ProtectedMail): LeavingCopy['writtenBy'] {
+function writerOf({ from, facts: { author } }: ProtectedMail): OutgoingCopy['writtenBy'] {
   if (!from || !author) return null;
   const domain = domainOf(from);
   return domain === domainOf(author) ? { domain } : null;
@@ -147,9 +151,9 @@ function writerOf({ from, facts: { author } }: ProtectedMail): LeavingCopy['writ
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
 /** With what people are told now, so that they are not told it again when the mail goes on. */
-function withTold({ header, notices }: ProtectedMail): SpoolHeader {
-  const told = new Set([...(header.told ?? []), ...notices.flatMap(({ tells }) => tells ?? [])]);
-  return told.size === 0 ? header : { ...header, told: [...told] };
+function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
+  const notified = new Set([...(header.told ?? []), ...notices.flatMap(({ tells }) => tells ?? [])]);
+  return notified.size === 0 ? header : { ...header, told: [...notified] };
 }
 
 /** Those who wait for the same thing share one file: a large mail to many is not written once for each. */
@@ -166,7 +170,7 @@ function heldByReason(mail: ProtectedMail): (HoldReason & { recipients: Envelope
   return [...groups.values()];
 }
 
-function protectionWord(copy: ProtectedMail['outgoing'][number]['copy']): string {
+function protectionLabel(copy: ProtectedMail['outgoing'][number]['copy']): string {
   const { sign, encrypt } = copy.protection;
   if (copy.untouched) return 'untouched';
   if (encrypt === 'pdf') return sign ? `pdf, carrier signed with ${sign}` : 'pdf';
@@ -176,11 +180,11 @@ function protectionWord(copy: ProtectedMail['outgoing'][number]['copy']): string
 }
 
 /** Behind the copies in number, so that no name meets another. */
-function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number): LeavingCopy {
+function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number): OutgoingCopy {
   const { key, kind, sender, to, zone, pieces } = notice;
   const queueId = queueIdOf(mail.header.spoolId, mail.outgoing.length + 1 + index, [to, key]);
   const recipient: EnvelopeRecipient =
-    kind === 'notice' ? { address: to, notify: ['NEVER'] } : withWay({ address: to }, mail, to);
+    kind === 'notice' ? { address: to, notify: ['NEVER'] } : withReentry({ address: to }, mail, to);
   const envelope = {
     ...mail.header.envelope,
     sender,
@@ -197,13 +201,13 @@ function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number):
 }
 
 /** What was not quite as it was asked for, once each. */
-function notesOn(copies: Fate['copies']): Reason[] {
+function notesOn(copies: RecipientResult['copies']): Reason[] {
   return uniqueReasons(copies.flatMap(({ note }) => (note === undefined ? [] : [note])));
 }
 
 function recipientReport(
   plan: RecipientPlan,
-  { held, returned, copies: planned }: Fate,
+  { held, returned, copies: planned }: RecipientResult,
   copies: RecipientReport['copies'],
 ): RecipientReport {
   const { recipient, rule } = plan;
@@ -223,7 +227,7 @@ function needsNoTls(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>
 }
 
 /** Whether a copy is small enough to wait in the header of another one in the queue; it can be read once more either way. */
-function smallCopy(copy: LeavingCopy): { readonly isSmall: boolean; readonly copy: LeavingCopy } {
+function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
   const pieces = copy.pieces[Symbol.iterator]();
   const held: Uint8Array[] = [];
   for (let bytes = 0; bytes <= BYTES_MAX; ) {
@@ -244,14 +248,14 @@ function* allOf(held: readonly Uint8Array[], rest: Iterator<Uint8Array>): Genera
  * Of an adopted mail some copies have left already, from the gateway that is gone. What was to follow one of them may not have: then it
  * leaves by itself.
  */
-export function stillToLeave(copies: readonly LeavingCopy[], left: ReadonlySet<string>): LeavingCopy[] {
+export function unsentCopies(copies: readonly OutgoingCopy[], left: ReadonlySet<string>): OutgoingCopy[] {
   if (left.size === 0) return [...copies];
-  const leaving = new Map<string, LeavingCopy>();
+  const outgoingOf = new Map<string, OutgoingCopy>();
   for (const copy of copies) {
     const { followedBy, ...alone } = copy;
     const next = (followedBy ?? []).filter(({ header }) => !left.has(header.queueId));
-    if (left.has(copy.header.queueId)) for (const one of next) leaving.set(one.header.queueId, one);
-    else leaving.set(copy.header.queueId, next.length > 0 ? { ...alone, followedBy: next } : alone);
+    if (left.has(copy.header.queueId)) for (const item of next) outgoingOf.set(item.header.queueId, item);
+    else outgoingOf.set(copy.header.queueId, next.length > 0 ? { ...alone, followedBy: next } : alone);
   }
-  return [...leaving.values()];
+  return [...outgoingOf.values()];
 }

@@ -13,18 +13,18 @@ import { claimOf } from '#domain/mail/author-claim.ts';
 import { visibleRecipients } from '#domain/mail/classify.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 import type { MailReport, RecipientReport } from '../contracts/report.ts';
-import { returnReport } from './bounce-report.ts';
+import { buildBounce } from './bounce-report.ts';
 import { holdMail } from './quarantine.ts';
 
 const FAILURE = 'returned-by-hand';
 const NO_SENDER = 'it cannot be returned: it has no sender';
 const NOT_WANTED = 'it cannot be returned: its sender wants no reports';
 
-type Ports = Pick<LinePorts, 'settings' | 'ask' | 'queue' | 'left'>;
+type Ports = Pick<PipelinePorts, 'settings' | 'ask' | 'queue' | 'left'>;
 
-export async function sendBackMail(
+export async function bounceMail(
   { header, octets }: ReceivedMail,
   { text }: NonNullable<SpoolHeader['sendBack']>,
   ports: Ports,
@@ -41,13 +41,13 @@ export async function sendBackMail(
     recipients: [],
     ruleBooks: [],
   });
-  const told = sender === null ? [] : recipients.filter(({ notify }) => !notify?.includes('NEVER'));
-  const report = returnReport(
+  const bounced = sender === null ? [] : recipients.filter(({ notify }) => !notify?.includes('NEVER'));
+  const report = buildBounce(
     {
       header,
       entity,
       facts: { author: null },
-      returned: told.map((recipient) => ({ recipient, failure: FAILURE, text })),
+      returned: bounced.map((recipient) => ({ recipient, failure: FAILURE, text })),
       senderLanguage: facts.senderLanguage ?? undefined,
       senderNotices: facts.senderNotices,
       stranger: facts.stranger,
@@ -58,7 +58,7 @@ export async function sendBackMail(
     },
     ports,
   );
-  const named = new Set(told);
+  const named = new Set(bounced);
   const others = recipients.filter((recipient) => !named.has(recipient));
   const why = sender === null ? NO_SENDER : NOT_WANTED;
   // First what can be done twice without anyone noticing.

@@ -7,7 +7,7 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import { type CloudPlace, type CloudWays, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
+import { type CloudPlace, type CloudRouting, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
 import { isMark } from '#domain/mail/cloud/loop-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { isAutomatic } from '#domain/mail/notice.ts';
@@ -15,21 +15,21 @@ import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { hasOurStatus } from '#domain/mail/status.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 import type { MailReport } from '../contracts/report.ts';
-import type { FactsAnswer } from '../contracts/requests.ts';
+import type { FactsResponse } from '../contracts/requests.ts';
 import { markCopies } from './cloud-marks.ts';
 
-const NO_WAYS: CloudWays = { in: {}, out: null };
+const NO_ROUTING: CloudRouting = { in: {}, out: null };
 
 /** Null: it takes its way through the rules. */
 export async function passUnchanged(
   mail: ClassifiedMail,
-  facts: FactsAnswer,
-  ports: Pick<LinePorts, 'keys' | 'queue' | 'left'>,
+  facts: FactsResponse,
+  ports: Pick<PipelinePorts, 'keys' | 'queue' | 'left'>,
 ): Promise<MailReport | null> {
   const { header, octets } = mail;
-  const reason = await whyUnchanged(mail, facts.cloud ?? NO_WAYS, ports);
+  const reason = await passThroughReason(mail, facts.cloud ?? NO_ROUTING, ports);
   if (reason === null) return null;
   const { spoolId, session, envelope } = header;
   const { recipients, sender } = envelope;
@@ -70,10 +70,10 @@ export async function passUnchanged(
   };
 }
 
-async function whyUnchanged(
+async function passThroughReason(
   { header, entity, facts }: ClassifiedMail,
-  ways: CloudWays,
-  { keys }: Pick<LinePorts, 'keys'>,
+  ways: CloudRouting,
+  { keys }: Pick<PipelinePorts, 'keys'>,
 ): Promise<string | null> {
   const { session, envelope } = header;
   const { cloud } = session;

@@ -9,7 +9,7 @@ import type { ProtectedMail } from '#domain/mail/stages.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { QueueHeader, ReportTexts } from '#node/storage/queue/queue-header.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 
 export function queueHeader(
   mail: Pick<ProtectedMail, 'header' | 'senderLanguage' | 'senderNotices' | 'domainOwners'>,
@@ -31,12 +31,12 @@ export function queueHeader(
     ...(mail.senderLanguage && { language: mail.senderLanguage }),
     ...reportsFrom(mail),
     ...(kind === 'mail' &&
-      mail.senderNotices && { reports: reportWords(mail.senderNotices, mail.senderLanguage) }),
+      mail.senderNotices && { reports: reportTexts(mail.senderNotices, mail.senderLanguage) }),
   };
 }
 
 /** In the languages that reports to this sender have; what is built in is not carried along. */
-function reportWords(own: NoticeTemplate, language: Language | undefined): ReportTexts {
+function reportTexts(own: NoticeTemplate, language: Language | undefined): ReportTexts {
   const isOwn = ([, { subject, text }]: [string, NoticeText]): boolean => subject !== '' || text !== '';
   return Object.fromEntries(
     reportLanguages(language).map((each) => {
@@ -59,10 +59,10 @@ function reportsFrom({ header, domainOwners }: Pick<ProtectedMail, 'header' | 'd
  * A recipient in the envelope that leaves: under which address reports name him, and whether his mail comes in again.
  * Whoever wrote to one of ours, who passes the mail on, does not learn from a report where to.
  */
-export function asKnown(
+export function withReportedAddress(
   recipient: EnvelopeRecipient,
   mail: Pick<ProtectedMail, 'stranger' | 'visible'>,
-  ports: Pick<LinePorts, 'settings'>,
+  ports: Pick<PipelinePorts, 'settings'>,
 ): EnvelopeRecipient {
   if (!mail.stranger || mail.visible.has(addressKey(recipient.address))) return recipient;
   const { hostname } = ports.settings;
@@ -70,7 +70,7 @@ export function asKnown(
 }
 
 /** What the rules of one organisation let go to an address of another comes in again, and is decided by the rules there. */
-export function withWay(
+export function withReentry(
   recipient: EnvelopeRecipient,
   mail: ProtectedMail,
   decidedFor = '',

@@ -16,15 +16,15 @@ import type { Copy } from '#domain/policy/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf } from '../content/content.ts';
 import { filesOfKinds } from '../content/key-files.ts';
-import type { LinePorts } from '../contracts/ports.ts';
-import type { FactsAnswer } from '../contracts/requests.ts';
-import type { Protector, StampedMail } from '../contracts/rewritten-mail.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { FactsResponse } from '../contracts/requests.ts';
+import type { Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 
 export async function keyMails(
-  mail: StampedMail,
-  { senderLanguage }: FactsAnswer,
+  mail: RewrittenMail,
+  { senderLanguage }: FactsResponse,
   signers: Readonly<Record<SignMethod, Protector>>,
-  { settings }: LinePorts,
+  { settings }: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
   const owner = mail.facts.author;
   const mails: OutgoingNotice[] = [];

@@ -2,37 +2,37 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
-import { answerableFor, type OutgoingNotice, type ProtectedMail } from '#domain/mail/stages.ts';
+import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { formatDay } from '#domain/partners/pdf/date-format.ts';
-import { type LinePorts, noticeId } from '../contracts/ports.ts';
-import type { PdfPassed } from '../contracts/rewritten-mail.ts';
+import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import type { PdfAccess } from '../contracts/rewritten-mail.ts';
 
-type Unnoticed = Omit<ProtectedMail, 'notices'>;
+type MailWithoutNotices = Omit<ProtectedMail, 'notices'>;
 
 export function pdfInvitations(
-  mail: Unnoticed,
-  passed: ReadonlyMap<string, PdfPassed>,
-  ports: LinePorts,
+  mail: MailWithoutNotices,
+  access: ReadonlyMap<string, PdfAccess>,
+  ports: PipelinePorts,
 ): OutgoingNotice[] {
-  const sender = answerableFor(mail);
+  const sender = responsibleSender(mail);
   if (sender === null) return [];
-  return [...passed].flatMap(([recipient, { answer }]) =>
+  return [...access].flatMap(([recipient, { answer }]) =>
     answer.kind !== 'waits' || answer.invitationLink === null
       ? []
       : [invitation(mail, { sender, recipient, answer, link: answer.invitationLink }, ports)],
   );
 }
 
-interface Inviting {
+interface Invitation {
   readonly sender: string;
   readonly recipient: string;
   readonly answer: { readonly partnerLanguage: Language; readonly untilMs: number };
   readonly link: string;
 }
 
-function invitation(mail: Unnoticed, inviting: Inviting, ports: LinePorts): OutgoingNotice {
-  const { sender, recipient, answer, link } = inviting;
+function invitation(mail: MailWithoutNotices, invite: Invitation, ports: PipelinePorts): OutgoingNotice {
+  const { sender, recipient, answer, link } = invite;
   const key = `pdf-invitation ${recipient}`;
   const pieces = invitationMail({
     sender,

@@ -14,32 +14,32 @@ import { buildNotice, isAutomatic, NOTICE_MARK, ownerOf, reportDomain } from '#d
 import type { ClassifiedMail, OutgoingNotice } from '#domain/mail/stages.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { type LinePorts, noticeId } from '../contracts/ports.ts';
-import type { FactsAnswer } from '../contracts/requests.ts';
+import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import type { FactsResponse } from '../contracts/requests.ts';
 
 type Planned = ClassifiedMail & { readonly plans: readonly RecipientPlan[] };
 
 export async function ruleAlerts(
   mail: Planned,
-  facts: FactsAnswer,
-  ports: LinePorts,
+  facts: FactsResponse,
+  ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const { envelope, session, spoolId, told = [] } = mail.header;
+  const { envelope, session, spoolId, told: notified = [] } = mail.header;
   // A mail that was held may be decided by another rule now, whose people know nothing of it yet.
-  const untold = mail.plans.filter((plan) => !told.includes(noticeOf(plan)));
-  const wanted = new Set(untold.flatMap(({ asks }) => asks?.alertTo ?? []));
+  const pending = mail.plans.filter((plan) => !notified.includes(noticeOf(plan)));
+  const wanted = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
   if (wanted.size === 0 || (await isOwnAlert(mail, ports))) return [];
   const byProgram = envelope.sender === null || isAutomatic(mail.entity.header);
-  const known = new Map(facts.recipients.map((one) => [one.address, one]));
+  const known = new Map(facts.recipients.map((item) => [item.address, item]));
   const notices: OutgoingNotice[] = [];
   for (const to of wanted) {
     const { isOurs = false, language = 'en', notices: own } = known.get(to) ?? {};
     if (byProgram && (!isOurs || isFrom(mail, to))) continue;
-    const about = untold.filter(({ asks }) => asks?.alertTo.includes(to));
+    const about = pending.filter(({ asks }) => asks?.alertTo.includes(to));
     const tells = [...new Set(about.map(noticeOf))];
-    const turn = await ports.ask('alertTurn', { to, rules: tells.join('\n') });
-    if (turn.kind === 'silent') continue;
-    const key = told.length === 0 ? 'alert' : tells.join(' ');
+    const pass = await ports.ask('alertTurn', { to, rules: tells.join('\n') });
+    if (pass.kind === 'silent') continue;
+    const key = notified.length === 0 ? 'alert' : tells.join(' ');
     const { subject, text } = alertText({
       language,
       sender: envelope.sender,
@@ -47,7 +47,7 @@ export async function ruleAlerts(
       receivedAtMs: session.receivedAtMs,
       traceId: spoolId,
       own: own?.alert,
-      pause: turn.kind === 'pause' ? turn : null,
+      pause: pass.kind === 'pause' ? pass : null,
     });
     const messageId = noticeId(mail, key, to, ports);
     const pieces = buildNotice({
@@ -70,16 +70,18 @@ const noticeOf = ({ rule }: RecipientPlan): RuleNotice => `alert ${rule ?? ''}`;
 
 /** A mailbox may write anew what it passes on. */
 const isFrom = ({ facts, from }: Planned, address: string): boolean =>
-  [facts.author, facts.sender, from].some((one) => one !== null && addressKey(one) === addressKey(address));
+  [facts.author, facts.sender, from].some(
+    (item) => item !== null && addressKey(item) === addressKey(address),
+  );
 
-async function isOwnAlert({ entity: { header } }: Planned, ports: LinePorts): Promise<boolean> {
+async function isOwnAlert({ entity: { header } }: Planned, ports: PipelinePorts): Promise<boolean> {
   const mark = firstValue(header, NOTICE_MARK.toLowerCase());
   const messageId = firstValue(header, 'message-id');
   return mark !== null && messageId !== null && mark === (await markOf(messageId, ports));
 }
 
 /** Another text than the status has, under the same key. */
-async function markOf(messageId: string, { keys }: LinePorts): Promise<string> {
+async function markOf(messageId: string, { keys }: PipelinePorts): Promise<string> {
   const data = utf8Bytes(`sealgate-notice 1\n${messageId}\n`);
   return Buffer.from(await keys.mac({ purpose: 'status-header', data })).toString('base64');
 }

@@ -8,8 +8,8 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { withoutCommands } from '#domain/formats/mime/subject.ts';
-import { buildNotice, mayBeAnswered, ownerOf, reportDomain } from '#domain/mail/notice.ts';
-import { answerableFor, type OutgoingNotice, type ProtectedMail } from '#domain/mail/stages.ts';
+import { buildNotice, mayAutoReply, ownerOf, reportDomain } from '#domain/mail/notice.ts';
+import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
 import { formatDay, formatSenderTime } from '#domain/partners/pdf/date-format.ts';
 import {
@@ -17,39 +17,39 @@ import {
   type RecipientOutcome,
   senderNotice,
 } from '#domain/partners/pdf/sender-notice.ts';
-import { type LinePorts, noticeId } from '../contracts/ports.ts';
-import { type Fate, fatesIn } from '../contracts/report.ts';
-import type { MailboxPassed, PdfPassed, StampedMail } from '../contracts/rewritten-mail.ts';
-import { takeBackId } from '../plan/recall.ts';
+import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import { type RecipientResult, recipientResults } from '../contracts/report.ts';
+import type { MailboxAccess, PdfAccess, RewrittenMail } from '../contracts/rewritten-mail.ts';
+import { recallId } from '../plan/recall.ts';
 
-type Unnoticed = Omit<ProtectedMail, 'notices'>;
-type Passed = Pick<StampedMail, 'passwords' | 'mailboxes'>;
+type MailWithoutNotices = Omit<ProtectedMail, 'notices'>;
+type Access = Pick<RewrittenMail, 'passwords' | 'mailboxes'>;
 
 export async function senderNotices(
-  mail: Unnoticed,
-  passed: Passed,
+  mail: MailWithoutNotices,
+  access: Access,
   commandWords: ReadonlySet<string>,
-  ports: LinePorts,
+  ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const sender = answerableFor(mail);
+  const sender = responsibleSender(mail);
   if (sender === null) return [];
-  const worthTelling =
-    [...passed.passwords.values()].some(
+  const hasNews =
+    [...access.passwords.values()].some(
       ({ answer }) => answer.kind === 'waits' || answer.isNew || answer.stated !== null,
-    ) || [...passed.mailboxes.values()].some(({ answer }) => answer.kind === 'waits' || answer.isNew);
+    ) || [...access.mailboxes.values()].some(({ answer }) => answer.kind === 'waits' || answer.isNew);
   const { pdfWaited = false } = mail.header;
-  const wentOn = pdfWaited && mail.outgoing.length > 0;
+  const wasReleased = pdfWaited && mail.outgoing.length > 0;
   const acknowledges = isAcknowledged(mail);
-  if (!worthTelling && !wentOn && !acknowledges) return [];
-  const takeBack = await takeBackId(mail.header.spoolId, sender, mail.outgoing, ports);
-  const notice = noticeTo(sender, mail, passed, commandWords, takeBack, ports);
+  if (!hasNews && !wasReleased && !acknowledges) return [];
+  const recall = await recallId(mail.header.spoolId, sender, mail.outgoing, ports);
+  const notice = noticeTo(sender, mail, access, commandWords, recall, ports);
   return [acknowledges ? { ...notice, tells: ['acknowledge'] } : notice];
 }
 
 /** Once; a mail that has waited is told of again when it goes on, since its sender believes that it does not. */
-function isAcknowledged({ header, facts, entity, plans, outgoing }: Unnoticed): boolean {
+function isAcknowledged({ header, facts, entity, plans, outgoing }: MailWithoutNotices): boolean {
   const { sender, recipients } = header.envelope;
-  if (facts.author === null || !mayBeAnswered(sender, entity.header)) return false;
+  if (facts.author === null || !mayAutoReply(sender, entity.header)) return false;
   if (recipients.every(({ notify }) => notify?.includes('NEVER'))) return false;
   if (header.told?.includes('acknowledge')) return outgoing.length > 0;
   return plans.some(({ asks }) => asks?.acknowledge);
@@ -57,21 +57,22 @@ function isAcknowledged({ header, facts, entity, plans, outgoing }: Unnoticed): 
 
 function noticeTo(
   sender: string,
-  mail: Unnoticed,
-  passed: Passed,
+  mail: MailWithoutNotices,
+  access: Access,
   commandWords: ReadonlySet<string>,
   /** Its Message-ID, where an answer to it takes letters back. */
-  takeBack: string | null,
-  ports: LinePorts,
+  recall: string | null,
+  ports: PipelinePorts,
 ): OutgoingNotice {
-  const answers = [...passed.passwords.values()].map(({ answer }) => answer);
+  const answers = [...access.passwords.values()].map(({ answer }) => answer);
   const language = answers[0]?.senderLanguage ?? mail.senderLanguage ?? 'en';
   // Not the notice that told that it waits: that one may still be on its way.
-  const { envelope, pdfWaited, told } = mail.header;
-  const whose = (pdfWaited ?? told) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
+  const { envelope, pdfWaited, told: notified } = mail.header;
+  const whose =
+    (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
   const key = `pdf-notice${whose}`;
   const date = firstValue(mail.entity.header, 'date') ?? '';
-  const fateOf = fatesIn(mail);
+  const resultOf = recipientResults(mail);
   const { fromName, subject, text } = senderNotice({
     language,
     subject: mail.plans.some(({ asks }) => asks?.hidesSubject)
@@ -80,10 +81,10 @@ function noticeTo(
     writtenAt: formatSenderTime(date, language) ?? formatDay(mail.header.session.receivedAtMs, language),
     recipients: mail.plans.map(({ recipient }) => ({
       address: recipient,
-      outcome: outcomeOf(recipient, fateOf(recipient), mail, passed),
+      outcome: outcomeOf(recipient, resultOf(recipient), mail, access),
     })),
     own: mail.senderNotices?.[language].acknowledge,
-    canRecall: takeBack !== null,
+    canRecall: recall !== null,
     stated: answers.find(({ stated }) => stated !== null)?.stated ?? null,
   });
   const pieces = buildNotice({
@@ -93,7 +94,7 @@ function noticeTo(
     subject,
     text,
     nowMs: Date.now(),
-    messageId: takeBack ?? noticeId(mail, key, sender, ports),
+    messageId: recall ?? noticeId(mail, key, sender, ports),
     kind: 'auto-replied',
     original: mail.entity.header,
   });
@@ -103,13 +104,13 @@ function noticeTo(
 /** What one recipient got: the copy that goes there, else the last one that went elsewhere. */
 function outcomeOf(
   recipient: string,
-  { held, returned, copies }: Fate,
-  mail: Unnoticed,
-  { passwords, mailboxes }: Passed,
+  { held, returned, copies }: RecipientResult,
+  mail: MailWithoutNotices,
+  { passwords, mailboxes }: Access,
 ): RecipientOutcome {
   const mailbox = mailboxes.get(recipient);
   const pdf = passwords.get(recipient);
-  const waits = [mailbox, pdf].find((asked) => asked?.answer.kind === 'waits')?.answer;
+  const waits = [mailbox, pdf].find((entry) => entry?.answer.kind === 'waits')?.answer;
   if (waits?.kind === 'waits') {
     const { why, untilMs } = waits;
     return why === 'registration' ? { kind: 'registration', until: untilMs } : { kind: 'waiting' };
@@ -119,24 +120,24 @@ function outcomeOf(
   const last = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
   if (!last) return { kind: 'deleted' };
   const files = last.copy.linksFiles && mailbox ? { files: mailboxPassword(mailbox) } : {};
-  return { ...howItLeft(last, mail, pdf, mailbox), ...files };
+  return { ...deliveryOutcome(last, mail, pdf, mailbox), ...files };
 }
 
-function howItLeft(
-  last: Unnoticed['outgoing'][number],
-  mail: Unnoticed,
-  pdf: PdfPassed | undefined,
-  mailbox: MailboxPassed | undefined,
+function deliveryOutcome(
+  last: MailWithoutNotices['outgoing'][number],
+  mail: MailWithoutNotices,
+  pdf: PdfAccess | undefined,
+  mailbox: MailboxAccess | undefined,
 ): RecipientOutcome {
   const { encrypt, sign } = last.copy.protection;
   if (encrypt === 'pdf' && pdf) return { kind: 'pdf', password: passwordOf(pdf) };
   if (encrypt === 'webmail' && mailbox) return { kind: 'webmail', password: mailboxPassword(mailbox) };
   if (last.zone === 'inside') return { kind: 'inside' };
-  const kind = encrypt === 'smime' || encrypt === 'openpgp' ? encrypt : byItself(mail);
+  const kind = encrypt === 'smime' || encrypt === 'openpgp' ? encrypt : senderEncryption(mail);
   return { kind, isSigned: sign !== null || mail.facts.isSigned };
 }
 
-function passwordOf({ answer, password }: PdfPassed): NoticePassword {
+function passwordOf({ answer, password }: PdfAccess): NoticePassword {
   if (answer.kind !== 'ready' || answer.origin === 'chosen') return { kind: 'chosen' };
   if (password === null || !answer.isNew) return { kind: 'known' };
   if (answer.origin === 'stated') return { kind: 'stated' };
@@ -144,7 +145,7 @@ function passwordOf({ answer, password }: PdfPassed): NoticePassword {
   return { kind: 'told', text: password, isRenewed: answer.version > 1 }; // A pair begins with its first password.
 }
 
-function mailboxPassword({ answer, password }: MailboxPassed): NoticePassword {
+function mailboxPassword({ answer, password }: MailboxAccess): NoticePassword {
   if (answer.kind !== 'ready' || answer.isChosen) return { kind: 'chosen' };
   if (!answer.isNew) return { kind: 'given' };
   if (password === null) return { kind: 'messenger' };
@@ -152,5 +153,5 @@ function mailboxPassword({ answer, password }: MailboxPassed): NoticePassword {
 }
 
 /** What the author's own program encrypted is not encrypted again. */
-const byItself = ({ octets, entity }: Unnoticed): 'smime' | 'openpgp' | 'clear' =>
+const senderEncryption = ({ octets, entity }: MailWithoutNotices): 'smime' | 'openpgp' | 'clear' =>
   wholeEncryptionOf(octets, entity) ?? 'clear';

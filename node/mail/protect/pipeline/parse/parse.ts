@@ -15,7 +15,7 @@ export function parseMail(mail: ReceivedMail): Outcome<ParsedMail> {
 }
 
 /** Opens a held mail for its outline alone. */
-export async function lookAt(path: string, keys: Pick<KeysPort, 'openSealedKey'>): Promise<MailOutline> {
+export async function readOutline(path: string, keys: Pick<KeysPort, 'openSealedKey'>): Promise<MailOutline> {
   return withSealedFile(path, keys, (file: OpenedFile<SpoolHeader>) => {
     const parsing = parseMime(file.octets);
     if (parsing.kind === 'failed') throw new Error(parsing.detail);

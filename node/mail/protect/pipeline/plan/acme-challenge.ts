@@ -16,7 +16,7 @@ import type { OpenedMail, OutgoingNotice, Version } from '#domain/mail/stages.ts
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 
 const TXT = 16;
 const DNS_MS = 10_000;
@@ -36,7 +36,7 @@ interface Answered {
 export async function answerChallenge(
   mail: OpenedMail,
   plans: readonly RecipientPlan[],
-  ports: LinePorts,
+  ports: PipelinePorts,
 ): Promise<Answered> {
   const nothing = { plans, notices: [] };
   if (mail.facts.zone !== 'outside' || mail.from === null || mail.octets.sizeBytes > SIZE_MAX) return nothing;
@@ -49,7 +49,7 @@ export async function answerChallenge(
   const { spoolId } = mail.header;
   const { response } = await ports.ask('challengeResponse', { ...challenge, token, spoolId, problem });
   const changed = (change: Partial<RecipientPlan>, reason: string): readonly RecipientPlan[] =>
-    plans.map((one) => (one === plan ? { ...one, ...change, reasons: [...one.reasons, reason] } : one));
+    plans.map((item) => (item === plan ? { ...item, ...change, reasons: [...item.reasons, reason] } : item));
   if (problem !== null) {
     return { ...nothing, plans: changed({}, `challenge of an authority, not answered: ${problem}`) };
   }
@@ -93,7 +93,7 @@ function onlyAddress(value: string | null): string | null {
 async function dkimProblemOf(
   mail: OpenedMail,
   from: string,
-  { settings }: LinePorts,
+  { settings }: PipelinePorts,
 ): Promise<string | null> {
   const fetch = fetchClient(settings.layout);
   try {
@@ -104,7 +104,12 @@ async function dkimProblemOf(
 }
 
 /** RFC 8823 §3.2 */
-function responseTo(mail: OpenedMail, person: string, response: string, ports: LinePorts): OutgoingNotice {
+function responseTo(
+  mail: OpenedMail,
+  person: string,
+  response: string,
+  ports: PipelinePorts,
+): OutgoingNotice {
   const header = headerFor(mail, person);
   const to = onlyAddress(firstValue(header, 'reply-to')) ?? mail.from!;
   const id = createHash('sha256').update(`${mail.header.spoolId}|${response}`).digest('hex').slice(0, 32);
@@ -137,9 +142,9 @@ async function dkimProblem(
   const { results } = await dkimVerify(Buffer.from(mail), {
     strict: true,
     resolver: async (name) => {
-      const end = await fetch.askDns({ name, type: TXT, timeoutMs: DNS_MS });
-      if (end.kind === 'ok') return end.records.map((text) => [Buffer.from(text).toString('latin1')]);
-      throw new Error(end.detail);
+      const result = await fetch.askDns({ name, type: TXT, timeoutMs: DNS_MS });
+      if (result.kind === 'ok') return result.records.map((text) => [Buffer.from(text).toString('latin1')]);
+      throw new Error(result.detail);
     },
   });
   const domain = from.slice(from.lastIndexOf('@') + 1).toLowerCase();

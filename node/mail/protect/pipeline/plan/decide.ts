@@ -13,8 +13,8 @@ import type { RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { isPersonal } from '#domain/policy/plan-deputies.ts';
 import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-book-record.ts';
-import type { OpeningMail } from '../content/content.ts';
-import { type Known, type PolicySnapshot, ruleBookOf } from '../contracts/requests.ts';
+import type { MailContent } from '../content/content.ts';
+import { type PolicyContext, type PolicySnapshot, ruleBookOf } from '../contracts/requests.ts';
 
 const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A mail to a thousand recipients has half of it.
 
@@ -26,7 +26,7 @@ interface DecidedMail {
 
 export function decideMail(
   mail: MaybeOpened,
-  { facts, policyOf }: Known<PolicySnapshot>,
+  { facts, policyOf }: PolicyContext<PolicySnapshot>,
   records: boolean,
 ): DecidedMail {
   const bookOf = (recipient: string): PolicySnapshot['book'] => policyOf(recipient).book;
@@ -64,7 +64,7 @@ export const planMail = (mail: MaybeOpened, bookOf: BookOf): RecipientPlan[] => 
 
 function viewOf(mail: MaybeOpened): DecisionView {
   const { header, facts, wordsGiven, recipientFacts, versions } = mail;
-  const closedOf = closedness(mail);
+  const closedOf = encryptionState(mail);
   const recipients = header.envelope.recipients.map(({ address }) => {
     const recipient = recipientFacts.get(address);
     if (!recipient) throw new Error('no facts for a recipient');
@@ -87,12 +87,12 @@ function viewOf(mail: MaybeOpened): DecisionView {
 }
 
 /** Whether a whole mail is encrypted, before and after it was opened. Recipients share versions: each is looked at once. */
-function closedness(mail: ClassifiedMail): (version: Version) => NonNullable<RecipientFacts['closed']> {
-  const known = new Map<OpeningMail, boolean>();
-  const isClosed = (one: OpeningMail): boolean => {
+function encryptionState(mail: ClassifiedMail): (version: Version) => NonNullable<RecipientFacts['closed']> {
+  const known = new Map<MailContent, boolean>();
+  const isClosed = (item: MailContent): boolean => {
     if (!mail.facts.isEncrypted) return false;
-    const found = known.get(one) ?? wholeEncryptionOf(one.octets, one.entity) !== null;
-    known.set(one, found);
+    const found = known.get(item) ?? wholeEncryptionOf(item.octets, item.entity) !== null;
+    known.set(item, found);
     return found;
   };
   // Decrypting an incoming message is proof enough, and saves reading it once more.

@@ -10,7 +10,7 @@ import type { OpenedMail } from '#domain/mail/stages.ts';
 import { pdfCommandsOf } from '#domain/partners/pdf/subject-commands.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import type { FactsAnswer } from '../contracts/requests.ts';
+import type { FactsResponse } from '../contracts/requests.ts';
 
 type Addressed = Pick<OpenedMail, 'entity' | 'facts'>;
 
@@ -33,7 +33,7 @@ export const asksWebmailReset = ({ facts }: Addressed, command: string | undefin
 export function bounceAmbiguousReset(
   mail: Addressed,
   plans: readonly RecipientPlan[],
-  { webmailReset, pdfPolicy }: Pick<FactsAnswer, 'webmailReset' | 'pdfPolicy'>,
+  { webmailReset, pdfPolicy }: Pick<FactsResponse, 'webmailReset' | 'pdfPolicy'>,
 ): readonly RecipientPlan[] {
   const webmail = asksWebmailReset(mail, webmailReset);
   const pdf = mail.facts.author !== null && pdfCommandsOf(mail.facts.subject, pdfPolicy.commands).reset;

@@ -11,7 +11,7 @@ import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 
 /** The mail waits (node/mail/protect/workers/fault.ts). */
-class PersonUnknownYet extends Error {
+class DirectoryPending extends Error {
   readonly code = 'person-unknown-yet';
 }
 
@@ -34,7 +34,7 @@ export function withFailedLookups(
   for (const [address, facts] of mail.recipientFacts) {
     const search = searches.get(address);
     const failed = [...(facts.failedLookups ?? []), ...(search ? [search] : [])];
-    const failedLookups = failed.map((one) => (allowsUnencrypted ? { ...one, allowsUnencrypted } : one));
+    const failedLookups = failed.map((item) => (allowsUnencrypted ? { ...item, allowsUnencrypted } : item));
     if (failed.length > 0) recipientFacts.set(address, { ...facts, failedLookups });
   }
   return { ...mail, recipientFacts };
@@ -64,9 +64,9 @@ export function waitForLookups(
 }
 
 /** A mail waits in the spool while a directory does not say what its rule asks about somebody, but not for ever. */
-export function waitForPeople(plans: readonly RecipientPlan[], receivedAtMs: number, nowMs: number): void {
+export function waitForDirectory(plans: readonly RecipientPlan[], receivedAtMs: number, nowMs: number): void {
   // A clock that was set back must not make it wait for as long.
   const waitedMs = Math.abs(nowMs - receivedAtMs);
   for (const { inDoubt } of plans)
-    if (inDoubt && waitedMs < inDoubt.waitMs) throw new PersonUnknownYet(inDoubt.why);
+    if (inDoubt && waitedMs < inDoubt.waitMs) throw new DirectoryPending(inDoubt.why);
 }

@@ -4,14 +4,14 @@ import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { OpenedMail, OutgoingNotice, PlannedMail } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
-import type { LinePorts } from '../contracts/ports.ts';
-import type { Known, PolicySnapshot } from '../contracts/requests.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import { answerChallenge } from './acme-challenge.ts';
 import { keepQuarantined } from './adopted-message.ts';
 import { decideMail } from './decide.ts';
 import { bounceAmbiguousReset } from './password-reset.ts';
-import { waitForLookups, waitForPeople } from './pending-lookups.ts';
-import { answerTakeBack } from './recall.ts';
+import { waitForDirectory, waitForLookups } from './pending-lookups.ts';
+import { handleRecall } from './recall.ts';
 
 interface Planning {
   readonly mail: PlannedMail;
@@ -24,17 +24,17 @@ interface Planning {
 /** Throws if the message has to wait in the spool for a directory or a key lookup. */
 export async function planDelivery(
   mail: OpenedMail,
-  known: Known<PolicySnapshot>,
-  ports: LinePorts,
+  known: PolicyContext<PolicySnapshot>,
+  ports: PipelinePorts,
 ): Promise<Planning> {
   const { session, releasedAtMs } = mail.header;
   const decided = decideMail(mail, known, ports.settings.recordsDecisions);
   let plans = keepQuarantined(decided.plans, ports.left);
-  waitForPeople(plans, session.receivedAtMs, Date.now());
+  waitForDirectory(plans, session.receivedAtMs, Date.now());
   const waitedMs = Date.now() - (releasedAtMs ?? session.receivedAtMs);
   plans = waitForLookups(plans, waitedMs, ports.settings.lookups?.waitMs ?? 0);
   const challenge = await answerChallenge(mail, plans, ports);
-  plans = await answerTakeBack(mail, challenge.plans, ports);
+  plans = await handleRecall(mail, challenge.plans, ports);
   plans = bounceAmbiguousReset(mail, plans, known.facts);
   plans = await makeKeys(plans, session.zone, ports);
   return { mail: { ...mail, plans }, notices: challenge.notices, record: decided.record };
@@ -48,9 +48,9 @@ export async function planDelivery(
 export async function makeKeys(
   plans: readonly RecipientPlan[],
   zone: Zone,
-  { ask }: Pick<LinePorts, 'ask'>,
+  { ask }: Pick<PipelinePorts, 'ask'>,
 ): Promise<RecipientPlan[]> {
-  const made = new Map<string, Promise<Reason | null>>();
+  const result = new Map<string, Promise<Reason | null>>();
   const make = async (address: string, method: 'smime' | 'openpgp'): Promise<Reason | null> => {
     const failed = (cause: Reason): Reason =>
       reason('step.keyNotGenerated', { method: methodName(method), address, cause });
@@ -66,8 +66,8 @@ export async function makeKeys(
       const wanted = (plan.asks?.makeKeys ?? []).flatMap(({ address, kinds }) =>
         kinds.map((kind) => {
           const key = `${kind} ${address}`;
-          const end = made.get(key) ?? make(address, kind);
-          made.set(key, end);
+          const end = result.get(key) ?? make(address, kind);
+          result.set(key, end);
           return end;
         }),
       );

@@ -7,42 +7,42 @@ import { timingSafeEqual } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import { mayBeAnswered } from '#domain/mail/notice.ts';
+import { mayAutoReply } from '#domain/mail/notice.ts';
 import type { OpenedMail, OutgoingMail } from '#domain/mail/stages.ts';
 import { isHtml, shownTexts, textOfPart } from '#domain/mail/text-parts.ts';
 import { isRecallRequest } from '#domain/partners/pdf/recall-request.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 
-const LETTERS_MAX = 5; // More would make the id longer than some mail programs keep it.
+const MESSAGES_MAX = 5; // More would make the id longer than some mail programs keep it.
 const MAILBOX_CHARS = 12;
 const MAC_CHARS = 22;
 /** take-back.<spool id>.<number>-<mailbox>_….<MAC> */
 const NOTICE_ID = /<take-back\.([a-z0-9-]+\.\d+\.[0-9A-Z]{26})\.((?:\d+-[0-9a-f]{12}_?)+)\.([\w-]{22})@/;
 
 /** Of the notice to `sender`; null: there is no letter that could be taken back. */
-export async function takeBackId(
+export async function recallId(
   spoolId: string,
   sender: string,
   outgoing: readonly OutgoingMail[],
-  { keys, settings }: Pick<LinePorts, 'keys' | 'settings'>,
+  { keys, settings }: Pick<PipelinePorts, 'keys' | 'settings'>,
 ): Promise<string | null> {
   const letters = outgoing.flatMap(({ mailbox }) => {
     const { item, record } = (mailbox?.delivery ?? {}) as Partial<Delivery>;
     const [, number] = /\.(\d+)$/.exec(item?.name ?? '') ?? [];
     return record && number ? [`${number}-${record.mailbox.slice(0, MAILBOX_CHARS)}`] : [];
   });
-  if (letters.length === 0 || letters.length > LETTERS_MAX) return null;
+  if (letters.length === 0 || letters.length > MESSAGES_MAX) return null;
   const named = letters.join('_');
   return `<take-back.${spoolId}.${named}.${await macOf(keys, spoolId, named, sender)}@${settings.hostname}>`;
 }
 
 /** Handles the recipients that are the gateway itself; the others keep their plans. */
-export async function answerTakeBack(
+export async function handleRecall(
   mail: OpenedMail,
   plans: readonly RecipientPlan[],
-  ports: Pick<LinePorts, 'keys' | 'ask' | 'settings'>,
+  ports: Pick<PipelinePorts, 'keys' | 'ask' | 'settings'>,
 ): Promise<readonly RecipientPlan[]> {
   const { zone, author } = mail.facts;
   if (zone !== 'inside') return plans;
@@ -68,7 +68,7 @@ export async function answerTakeBack(
     plans.map((plan) =>
       own.has(plan) ? { ...plan, copies: [], end, reasons: [...plan.reasons, reason] } : plan,
     );
-  if (author === null || !mayBeAnswered(mail.header.envelope.sender, header))
+  if (author === null || !mayAutoReply(mail.header.envelope.sender, header))
     return ending({ kind: 'deleted' }, 'an automatic message to the address of the gateway');
   if (notice && (await isRecalled(mail, author, notice, ports)))
     return ending({ kind: 'deleted' }, 'its sender takes back a letter in webmail');
@@ -83,7 +83,7 @@ async function isRecalled(
   mail: OpenedMail,
   author: string,
   [, spoolId = '', named = '', mac = '']: RegExpExecArray,
-  { keys, ask }: Pick<LinePorts, 'keys' | 'ask'>,
+  { keys, ask }: Pick<PipelinePorts, 'keys' | 'ask'>,
 ): Promise<boolean> {
   const [first] = shownTexts(mail.entity);
   const text = first && textOfPart(mail.octets, first);
@@ -98,7 +98,7 @@ async function isRecalled(
 }
 
 async function macOf(
-  keys: LinePorts['keys'],
+  keys: PipelinePorts['keys'],
   spoolId: string,
   named: string,
   sender: string,

@@ -6,13 +6,13 @@
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
-import { fileBytes, separateFiles, withWordInstead } from '#domain/mail/separate-files.ts';
+import { fileBytes, replaceFilesWithLink, separateFiles } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
 import { entityOfPieces, withContent } from '../content/content.ts';
-import type { LinePorts } from '../contracts/ports.ts';
-import type { StampedMail } from '../contracts/rewritten-mail.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
 
 interface Separated {
   /** What goes its way, without the files. */
@@ -22,7 +22,7 @@ interface Separated {
 }
 
 /** Null: it goes as it is. */
-export function linkFiles(mail: StampedMail, group: CopyGroup, ports: LinePorts): Separated | null {
+export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: PipelinePorts): Separated | null {
   const { copy, version } = group;
   const [reader = ''] = group.encryptTo;
   const answer = mail.mailboxes.get(reader)?.answer;
@@ -40,7 +40,13 @@ export function linkFiles(mail: StampedMail, group: CopyGroup, ports: LinePorts)
     address: reader,
     sender: answer.isChosen ? null : answer.toldBy,
   });
-  const pieces = withWordInstead(version.octets, version.entity, new Set(files), { text, link }, newBoundary);
+  const pieces = replaceFilesWithLink(
+    version.octets,
+    version.entity,
+    new Set(files),
+    { text, link },
+    newBoundary,
+  );
   const withLink = withContent(version, entityOfPieces(pieces, ports.settings.layout.scratch));
   return { rest: { ...group, version: withLink }, letter: { ...group, index } };
 }

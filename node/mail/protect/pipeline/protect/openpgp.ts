@@ -13,11 +13,11 @@ import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 import type { Protected, Protector } from '../contracts/rewritten-mail.ts';
 import { innerEntity } from './inner-entity.ts';
 
-export function openPgpProtector(mail: PlannedMail, ports: LinePorts): Protector {
+export function openPgpProtector(mail: PlannedMail, ports: PipelinePorts): Protector {
   const signers = new Map<DomainSigns | undefined, Promise<OpenPgpSigner | null>>();
   // Of sending, not of reception: a key may have been renewed while the mail waited.
   const atMs = Date.now();

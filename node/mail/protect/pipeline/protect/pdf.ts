@@ -7,7 +7,7 @@ import { type SmallFile, withFiles } from '#domain/formats/mime/attach-files.ts'
 import { subjectOf } from '#domain/formats/mime/subject.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
-import { answerableFor, type Version } from '#domain/mail/stages.ts';
+import { responsibleSender, type Version } from '#domain/mail/stages.ts';
 import { carrierMail } from '#domain/partners/pdf/carrier-mail.ts';
 import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
@@ -15,22 +15,22 @@ import type { Reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { PdfButton, PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
 import { itemOfMail, type MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
-import { entityOf, entityOfPieces, type OpeningMail } from '../content/content.ts';
+import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 import { filesOfKinds } from '../content/key-files.ts';
 import { unpackedForPdf } from '../content/winmail.ts';
-import type { LinePorts, MakePdf } from '../contracts/ports.ts';
-import type { FactsAnswer, PdfPasswordAnswer } from '../contracts/requests.ts';
+import type { MakePdf, PipelinePorts } from '../contracts/ports.ts';
+import type { FactsResponse, PdfPasswordResponse } from '../contracts/requests.ts';
 import type {
-  OnlineLetter,
-  PdfPassed,
+  OnlineCopy,
+  PdfAccess,
   Protected,
   Protector,
-  StampedMail,
+  RewrittenMail,
 } from '../contracts/rewritten-mail.ts';
 import { letterHeader, sealedLetter } from './webmail.ts';
 
 /** Its button may lead to the letter. */
-type Ready = Omit<PdfPasswordAnswer & { kind: 'ready' }, 'reply'> & { readonly reply: PdfButton | null };
+type Ready = Omit<PdfPasswordResponse & { kind: 'ready' }, 'reply'> & { readonly reply: PdfButton | null };
 
 interface Carried {
   readonly carrier: Version | Protected;
@@ -39,23 +39,23 @@ interface Carried {
 }
 
 export function pdfProtector(
-  mail: StampedMail,
-  { pdfPolicy }: FactsAnswer,
-  ports: LinePorts,
+  mail: RewrittenMail,
+  { pdfPolicy }: FactsResponse,
+  ports: PipelinePorts,
   signers: Readonly<Record<SignMethod, Protector>>,
 ): Protector {
   const { session } = mail.header;
-  const sender = answerableFor(mail) ?? ''; // The plan makes no PDF for a mail without one.
+  const sender = responsibleSender(mail) ?? ''; // The plan makes no PDF for a mail without one.
 
   async function protect(version: Version, group: CopyGroup): Promise<Protected> {
-    const passed = mail.passwords.get(group.encryptTo[0] ?? '');
-    if (passed?.answer.kind !== 'ready' || !passed.password)
+    const access = mail.passwords.get(group.encryptTo[0] ?? '');
+    if (access?.answer.kind !== 'ready' || !access.password)
       throw new Error('a PDF for whom there is no password');
-    const read = pdfOnline(mail, { ...version, ...unpackedForPdf(version) }, group, passed, sender, ports);
-    const answer = read ? { ...passed.answer, reply: read.button } : passed.answer;
-    const { carrier, note: told } = await carry(version, group, answer, passed.password);
+    const read = pdfOnline(mail, { ...version, ...unpackedForPdf(version) }, group, access, sender, ports);
+    const answer = read ? { ...access.answer, reply: read.button } : access.answer;
+    const { carrier, note: traceNote } = await carry(version, group, answer, access.password);
     if (!('octets' in carrier)) return carrier;
-    const note = { ...told, ...(read && { online: read.letter }) };
+    const note = { ...traceNote, ...(read && { online: read.letter }) };
     const { sign } = group.copy.protection;
     if (!sign) return { pieces: carrier.octets.chunks(), sevenBit: true, ...note };
     const protection = { ...group.copy.protection, encrypt: null };
@@ -72,7 +72,7 @@ export function pdfProtector(
     password: string,
   ): Promise<Carried> {
     const language = answer.partnerLanguage;
-    const made = await makeAtAll(ports.makePdf, {
+    const result = await makePdfWithFallback(ports.makePdf, {
       ...unpackedForPdf(version),
       template: effectiveTemplate(answer.template, language, sender.slice(sender.lastIndexOf('@') + 1)),
       language,
@@ -84,8 +84,8 @@ export function pdfProtector(
       attachOriginal: pdfPolicy.attachOriginal,
       nowMs: session.receivedAtMs,
     });
-    if ('refused' in made) {
-      const detail = `password ${made.refused}`;
+    if ('refused' in result) {
+      const detail = `password ${result.refused}`;
       return { carrier: { failure: 'recipient-key-missing', detail }, note: {} };
     }
     const { header } = version.entity;
@@ -99,32 +99,32 @@ export function pdfProtector(
       mailText: answer.template.texts[language].mailText,
       button: answer.reply && (answer.reply.opensLetter ? 'letter' : 'answer'),
       boundary: newBoundary(),
-      pdf: made.pieces,
+      pdf: result.pieces,
     });
     const files = filesOfKinds(mail.keyFiles, group.copy.keys);
     const written = withAttached(entityOfPieces(carrier, ports.settings.layout.scratch), files);
     if (!written) throw new Error('a carrier mail that cannot be read');
     const note =
-      made.notRendered === null ? {} : { note: `PDF by the built-in renderer: ${made.notRendered}` };
+      result.notRendered === null ? {} : { note: `PDF by the built-in renderer: ${result.notRendered}` };
     return { carrier: { ...written, verdict: version.verdict, opened: false }, note };
   }
 
   return protect;
 }
 
-function withAttached(carrier: OpeningMail | null, files: readonly SmallFile[]): OpeningMail | null {
+function withAttached(carrier: MailContent | null, files: readonly SmallFile[]): MailContent | null {
   if (carrier === null || files.length === 0) return carrier;
   return entityOf(withFiles(carrier.octets, carrier.entity, files, newBoundary));
 }
 
 /** AES-128 takes less of a password: one that was set before the policy asked for it goes by AES-256. */
-async function makeAtAll(makePdf: MakePdf, request: PdfRequest): Promise<PdfResult> {
-  const made = await makePdf(request);
-  return 'refused' in made ? makePdf({ ...request, algorithm: 'aes-256' }) : made;
+async function makePdfWithFallback(makePdf: MakePdf, request: PdfRequest): Promise<PdfResult> {
+  const result = await makePdf(request);
+  return 'refused' in result ? makePdf({ ...request, algorithm: 'aes-256' }) : result;
 }
 
 interface ReadOnline {
-  readonly letter: OnlineLetter;
+  readonly letter: OnlineCopy;
   /** Behind the button in the PDF. */
   readonly button: PdfButton;
 }
@@ -135,12 +135,12 @@ interface ReadOnline {
  * Null: it is in the PDF only.
  */
 function pdfOnline(
-  mail: StampedMail,
+  mail: RewrittenMail,
   version: Version,
   group: CopyGroup,
-  { answer, mailbox }: PdfPassed,
+  { answer, mailbox }: PdfAccess,
   writer: string,
-  { settings }: Pick<LinePorts, 'settings'>,
+  { settings }: Pick<PipelinePorts, 'settings'>,
 ): ReadOnline | null {
   if (answer.kind !== 'ready' || !answer.online || !mailbox) return null;
   const { servers, url, untilMs } = answer.online;

@@ -8,25 +8,25 @@
 import { withAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import { type CloudWays, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
+import { type CloudRouting, placeOf } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import {
-  answerableFor,
   type HeldRecipient,
   type OutgoingMail,
   type PdfWait,
   type PlannedMail,
   type ProtectedMail,
   type ReturnedRecipient,
+  responsibleSender,
   type Version,
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { withoutBackscatter } from '../contracts/bounce-policy.ts';
-import type { LinePorts } from '../contracts/ports.ts';
-import { type FactsAnswer, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
-import type { Protected, Protector, StampedMail } from '../contracts/rewritten-mail.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import { type FactsResponse, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
+import type { Protected, Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { keyMails } from '../notify/key-mails.ts';
 import { pdfInvitations } from '../notify/pdf-invitations.ts';
 import { ruleAlerts } from '../notify/rule-alerts.ts';
@@ -37,7 +37,7 @@ import { pdfProtector } from './pdf.ts';
 import { smimeProtector } from './smime.ts';
 import { webmailProtector } from './webmail.ts';
 
-const TAKEN_BYTES_MAX = 112 * 1024 * 1024; // Of Exchange Online, for mail that comes in from elsewhere; others take less.
+const CLOUD_SIZE_BYTES_MAX = 112 * 1024 * 1024; // Of Exchange Online, for mail that comes in from elsewhere; others take less.
 const GROWTH = 1.37; // Base64 with its line ends (RFC 2045 §6.8).
 
 const WAIT_TEXTS = {
@@ -47,17 +47,17 @@ const WAIT_TEXTS = {
 } as const;
 
 export async function protectMail(
-  mail: StampedMail,
-  facts: FactsAnswer,
+  mail: RewrittenMail,
+  facts: FactsResponse,
   commands: ReadonlySet<string>,
-  ports: LinePorts,
+  ports: PipelinePorts,
 ): Promise<ProtectedMail> {
   const keysOf = keysByAddress(facts);
   const signers = { smime: smimeProtector(mail, ports), openpgp: openPgpProtector(mail, ports) };
   const protectors = {
-    smime: withinClouds(signers.smime, facts.cloud),
-    openpgp: withinClouds(signers.openpgp, facts.cloud),
-    pdf: withinClouds(pdfProtector(mail, facts, ports, signers), facts.cloud),
+    smime: withCloudSizeLimit(signers.smime, facts.cloud),
+    openpgp: withCloudSizeLimit(signers.openpgp, facts.cloud),
+    pdf: withCloudSizeLimit(pdfProtector(mail, facts, ports, signers), facts.cloud),
     webmail: webmailProtector(mail, ports),
   };
   const { outgoing, returned, held } = await protectCopies(mail, protectors, keysOf, ports);
@@ -105,10 +105,10 @@ interface Copies {
 
 /** `waits`: for whom nothing leaves, and why. */
 async function protectCopies(
-  mail: StampedMail,
+  mail: RewrittenMail,
   protectors: Readonly<Record<Method, Protector>>,
   keysOf: ReadonlyMap<string, RecipientKeys>,
-  ports: LinePorts,
+  ports: PipelinePorts,
   waits: ReadonlyMap<string, string> = new Map(),
 ): Promise<Copies> {
   const outgoing: OutgoingMail[] = [];
@@ -131,12 +131,12 @@ async function protectCopies(
       : { pieces: group.version.octets.chunks(), sevenBit: false };
     if ('pieces' in done) {
       const zone = recipients.every((r) => r.isOurs) ? 'inside' : 'outside';
-      const { online, ...made } = done;
-      const note = noteOf(group.version, method === null, made.note);
+      const { online, ...result } = done;
+      const note = noteOf(group.version, method === null, result.note);
       const follows = files && { follows: files.letter.index };
-      outgoing.push({ ...leaving(group), zone, ...made, ...note, ...follows });
+      outgoing.push({ ...outgoingOf(group), zone, ...result, ...note, ...follows });
       if (online)
-        outgoing.push({ ...leaving(group), ...online, copy: inMailbox(group.copy), beside: true, zone });
+        outgoing.push({ ...outgoingOf(group), ...online, copy: inMailbox(group.copy), beside: true, zone });
       if (files) outgoing.push(await fileLetter(files.letter, protectors.webmail));
     } else if (group.copy.protectFor !== undefined) {
       // The recipient's own copy is made already: it waits as well, or its sender would be told that it did not arrive.
@@ -146,14 +146,14 @@ async function protectCopies(
     } else if (!isBesideOwn(mail, group)) {
       for (const address of group.plannedFor) {
         ended.add(address);
-        giveBack(mail, address, done, returned, held);
+        bounceOrQuarantine(mail, address, done, returned, held);
       }
     }
   }
   return { outgoing, returned, held };
 }
 
-const leaving = ({ index, recipients, plannedFor, beside, copy }: CopyGroup) => ({
+const outgoingOf = ({ index, recipients, plannedFor, beside, copy }: CopyGroup) => ({
   ...{ index, recipients, plannedFor, copy },
   ...(beside && { beside }),
 });
@@ -165,32 +165,32 @@ const inMailbox = (copy: Copy): Copy => ({
 
 /** The mail itself tells of it. */
 async function fileLetter(letter: CopyGroup, protect: Protector): Promise<OutgoingMail> {
-  const made = await protect(letter.version, letter, []);
-  if (!('mailbox' in made) || !made.mailbox) throw new Error('a letter without a mailbox');
-  return { ...leaving(letter), copy: inMailbox(letter.copy), zone: 'outside', ...made };
+  const result = await protect(letter.version, letter, []);
+  if (!('mailbox' in result) || !result.mailbox) throw new Error('a letter without a mailbox');
+  return { ...outgoingOf(letter), copy: inMailbox(letter.copy), zone: 'outside', ...result };
 }
 
 /** Null when nobody is left. Whoever gets a copy at an address of his own is left out of it; others share theirs. */
 function withoutEnded(group: CopyGroup, ended: ReadonlySet<string>): CopyGroup | null {
-  const goesOn = (address: string): boolean => !ended.has(address);
-  const plannedFor = group.plannedFor.filter(goesOn);
+  const continues = (address: string): boolean => !ended.has(address);
+  const plannedFor = group.plannedFor.filter(continues);
   if (plannedFor.length === group.plannedFor.length) return group;
   if (plannedFor.length === 0) return null;
   const planned = new Set(group.plannedFor);
   const isOwn = group.recipients.every(({ address }) => planned.has(address));
-  const recipients = isOwn ? group.recipients.filter(({ address }) => goesOn(address)) : group.recipients;
-  const encryptTo = group.copy.protectFor === undefined ? group.encryptTo.filter(goesOn) : group.encryptTo;
+  const recipients = isOwn ? group.recipients.filter(({ address }) => continues(address)) : group.recipients;
+  const encryptTo = group.copy.protectFor === undefined ? group.encryptTo.filter(continues) : group.encryptTo;
   return { ...group, plannedFor, recipients, encryptTo };
 }
 
-function noteOf(version: Version, isClear: boolean, made: Reason = ''): { readonly note?: Reason } {
+function noteOf(version: Version, isClear: boolean, result: Reason = ''): { readonly note?: Reason } {
   const { takenOut, notes = [], disarmed, signatureRemoved } = version;
   const converted = [
     ...(disarmed ? ['HTML disarmed: the message may have been altered in transit'] : []),
     ...(signatureRemoved ? ['signed content converted: the original is attached'] : []),
   ];
   const taken = takenOut && isClear ? [`kept, and taken out of the mail: ${takenOut.join(', ')}`] : [];
-  const all = [...taken, ...notes, ...converted, ...(made === '' ? [] : [made])];
+  const all = [...taken, ...notes, ...converted, ...(result === '' ? [] : [result])];
   return all.length === 0 ? {} : { note: joinReasons(all) };
 }
 
@@ -215,21 +215,21 @@ function waiting(
   what: 'PDF' | 'mailbox',
   why: PdfWait['why'],
 ): HeldRecipient {
-  const plan = mail.plans.find((one) => one.recipient === recipient);
+  const plan = mail.plans.find((item) => item.recipient === recipient);
   return {
     recipient: recipientOf(mail, recipient),
     reason: `${what} for ${recipient} waits: ${WAIT_TEXTS[why]}`,
     waitsFor: [...new Set(plan?.copies.flatMap((copy) => copy.protection.preferred ?? []))],
     pdfWait: {
       why,
-      sender: answerableFor(mail) ?? '',
+      sender: responsibleSender(mail) ?? '',
       recipient,
       ...(what === 'mailbox' && { isMailbox: true }),
     },
   };
 }
 
-function giveBack(
+function bounceOrQuarantine(
   mail: PlannedMail,
   address: string,
   failed: { failure: FailureName; detail: string },
@@ -237,7 +237,7 @@ function giveBack(
   held: HeldRecipient[],
 ): void {
   const recipient = recipientOf(mail, address);
-  if (answerableFor(mail) === null) {
+  if (responsibleSender(mail) === null) {
     held.push({ recipient, reason: `${failed.failure}: ${failed.detail}`, waitsFor: [] });
   } else {
     returned.push({ recipient, failure: failed.failure, text: '' });
@@ -252,12 +252,12 @@ function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {
  * Encryption makes a mail a third larger: what a cloud would refuse for its size then is refused before it is encrypted, so that
  * its sender learns at once.
  */
-export function withinClouds(protector: Protector, ways: CloudWays | undefined): Protector {
+export function withCloudSizeLimit(protector: Protector, ways: CloudRouting | undefined): Protector {
   if (!ways) return protector;
   return async (version, group, recipients) => {
     const passesCloud = group.recipients.some(({ address }) => placeOf(address, ways) !== null);
     const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? GROWTH : 1);
-    if (passesCloud && sizeBytes > TAKEN_BYTES_MAX)
+    if (passesCloud && sizeBytes > CLOUD_SIZE_BYTES_MAX)
       return { failure: 'message-too-large', detail: 'larger than the cloud takes it when it is encrypted' };
     return protector(version, group, recipients);
   };

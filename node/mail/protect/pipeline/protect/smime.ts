@@ -15,13 +15,13 @@ import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
 import { micalgOf, type SignRequest, signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 import type { RecipientKeys } from '../contracts/requests.ts';
 import type { Protected, Protector } from '../contracts/rewritten-mail.ts';
 import { type InnerEntity, innerEntity } from './inner-entity.ts';
 
 /** The mail waits (node/mail/protect/workers/fault.ts). */
-class NoTimeStampYet extends Error {
+class TimeStampPending extends Error {
   readonly code = 'no-time-stamp-yet';
 }
 
@@ -37,7 +37,7 @@ const NO_FIELDS = new Uint8Array(0);
 /** All but the scheme, which depends on who is to read the signature. */
 type Signer = Omit<SignRequest, 'scheme'>;
 
-export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
+export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protector {
   const keysOf = new Map<DomainSigns | undefined, Promise<SigningKeys>>();
   const signed = new Map<string, Promise<Content>>();
   const versions: Version[] = [];
@@ -49,10 +49,10 @@ export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
   ): Promise<Signer | null> {
     const { author } = mail.facts;
     if (author === null) return null;
-    const asked =
+    const requested =
       keysOf.get(signAs) ?? ports.ask('signingKeys', { address: author, method: 'smime', signAs });
-    keysOf.set(signAs, asked);
-    const keys = await asked;
+    keysOf.set(signAs, requested);
+    const keys = await requested;
     const smime = (readPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;
     if (!smime) return null;
     return {
@@ -80,9 +80,9 @@ export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
     if (!versions.includes(version)) versions.push(version);
     const by = `${request.certificate.sha256}|${request.encryptionCertificate?.sha256}|${request.scheme.scheme}`;
     const key = `${versions.indexOf(version)}|${opaque}|${by}|${variant}`;
-    const made = signed.get(key) ?? (opaque ? signedOpaque(inner, request) : signedClear(inner, request));
-    signed.set(key, made);
-    return made;
+    const result = signed.get(key) ?? (opaque ? signedOpaque(inner, request) : signedClear(inner, request));
+    signed.set(key, result);
+    return result;
   }
 
   /** One for each demand: the signatures of a mail are few, and go without for the same reason. */
@@ -101,7 +101,7 @@ export function smimeProtector(mail: PlannedMail, ports: LinePorts): Protector {
       const signer = await findSigner(protection.signAs, recipients);
       const scheme = signer && chooseScheme(signer.certificate, capabilitiesOf(recipients));
       if (!scheme) return { failure: 'sender-key-missing', detail: 'no certificate of the sender' };
-      const exact = recipients.find((one) => one.exactProfile)?.exactProfile;
+      const exact = recipients.find((item) => item.exactProfile)?.exactProfile;
       if (exact && scheme.scheme !== 'rsa-pss')
         return {
           failure: 'sender-key-missing',
@@ -180,7 +180,7 @@ interface SignatureStamper {
 function signatureStamper(
   mail: PlannedMail,
   demand: TimeStampDemand,
-  ports: Pick<LinePorts, 'ask'>,
+  ports: Pick<PipelinePorts, 'ask'>,
 ): SignatureStamper {
   let without: string | null = null;
   return {
@@ -189,7 +189,7 @@ function signatureStamper(
       const answer = await ports.ask('timeStamp', { signature, receivedAtMs });
       if (answer.token !== null) return answer.token;
       if (demand === 'required') {
-        throw new (answer.isLate ? NoTimeStamp : NoTimeStampYet)(`no time stamp yet: ${answer.why}`);
+        throw new (answer.isLate ? NoTimeStamp : TimeStampPending)(`no time stamp yet: ${answer.why}`);
       }
       without = answer.why;
       return null;

@@ -9,8 +9,8 @@ import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { buildNotice, mayBeAnswered } from '#domain/mail/notice.ts';
-import { answerableFor, type OutgoingNotice, type Version } from '#domain/mail/stages.ts';
+import { buildNotice, mayAutoReply } from '#domain/mail/notice.ts';
+import { type OutgoingNotice, responsibleSender, type Version } from '#domain/mail/stages.ts';
 import { mailContent } from '#domain/partners/pdf/mail-content.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { newMessageNotice } from '#domain/partners/webmail/notices.ts';
@@ -18,9 +18,9 @@ import { type Delivery, itemOfMail } from '#node/partners/webmail/protocol/deliv
 import { type MessageMetadata, sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { type LinePorts, noticeId } from '../contracts/ports.ts';
-import type { MailboxAnswer } from '../contracts/requests.ts';
-import type { Protector, StampedMail } from '../contracts/rewritten-mail.ts';
+import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import type { MailboxResponse } from '../contracts/requests.ts';
+import type { Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 
 /** Of attachments that can be searched for: a list of letters holds all of them in memory. */
 const FILE_NAMES_MAX = 50;
@@ -28,30 +28,30 @@ const NAME_CHARS_MAX = 200;
 /** Not the subject: it stands in the mailbox only, as the text. */
 const NAMING = ['from', 'to', 'date', 'message-id'];
 
-type Ready = Extract<MailboxAnswer, { kind: 'ready' }>;
+type Ready = Extract<MailboxResponse, { kind: 'ready' }>;
 
-export function webmailProtector(mail: StampedMail, ports: LinePorts): Protector {
+export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Protector {
   const { spoolId, session } = mail.header;
-  const writer = answerableFor(mail) ?? ''; // The plan fills no mailbox for a mail without one.
+  const writer = responsibleSender(mail) ?? ''; // The plan fills no mailbox for a mail without one.
 
   return async (version, { encryptTo, index, copy }) => {
     const [reader = ''] = encryptTo;
-    const passed = mail.mailboxes.get(reader);
-    if (passed?.answer.kind !== 'ready') throw new Error('a mail for a mailbox that nobody knows');
-    const { record, servers, keepDays, announceAtMs } = passed.answer;
+    const access = mail.mailboxes.get(reader);
+    if (access?.answer.kind !== 'ready') throw new Error('a mail for a mailbox that nobody knows');
+    const { record, servers, keepDays, announceAtMs } = access.answer;
     const { spoolPublicKey, scratch } = ports.settings.layout;
-    const isToldByMail = copy.linksFiles === true; // See link-files.ts.
+    const isLinkedInMail = copy.linksFiles === true; // See link-files.ts.
     const { receivedAtMs: atMs } = session;
     const header = letterHeader(version, writer, atMs);
     const name = itemOfMail(spoolId, index);
     const about = sealMetadata(aboutLetter(mail, header, name, reader), readFileSync(spoolPublicKey));
     const item = {
       ...{ name, about, atMs, expiresAtMs: atMs + keepDays * DAY_MS },
-      ...(announceAtMs !== null && !isToldByMail && { announceAtMs }),
+      ...(announceAtMs !== null && !isLinkedInMail && { announceAtMs }),
     };
     const letter = sealedLetter(version, header, { record, item }, scratch);
-    const isAnnounced = announceAtMs === null && !isToldByMail;
-    const announcement = isAnnounced ? announced(reader, passed.answer, name) : null;
+    const isAnnounced = announceAtMs === null && !isLinkedInMail;
+    const announcement = isAnnounced ? announced(reader, access.answer, name) : null;
     return { ...letter, mailbox: { ...letter.mailbox, servers, announcement } };
   };
 
@@ -120,7 +120,7 @@ export function letterHeader({ entity, octets }: Version, writer: string, atMs: 
 
 /** What the gateways will want to know of a letter when its webmail server has something to say: who wrote it, and whether he wants to know. */
 function aboutLetter(
-  mail: StampedMail,
+  mail: RewrittenMail,
   { writer, subject, messageId, atMs }: MessageHeader,
   item: string,
   reader: string,
@@ -130,14 +130,15 @@ function aboutLetter(
   return { v: 1, item, sender: writer, subject: isHidden ? '' : subject, messageId, atMs, receipt };
 }
 
-function receiptFor(mail: StampedMail, writer: string, reader: string): MessageMetadata['receipt'] {
+function receiptFor(mail: RewrittenMail, writer: string, reader: string): MessageMetadata['receipt'] {
   const { header } = mail.entity;
   const recipient = withAddress(mail.header.envelope.recipients, reader);
   // RFC 3834 §2: programs and lists are told nothing. RFC 3461 §4.1: NEVER.
-  if (!mayBeAnswered(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
+  if (!mayAutoReply(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
   // RFC 8098 §2.1: to nobody but who wrote it.
-  const asked = parseAddressList(firstValue(header, 'disposition-notification-to') ?? '');
-  const isAsked =
-    asked.ok && asked.mailboxes.some(({ address }) => addressKey(address.text) === addressKey(writer));
-  return isAsked ? 'asked' : 'by-policy';
+  const requested = parseAddressList(firstValue(header, 'disposition-notification-to') ?? '');
+  const isRequested =
+    requested.ok &&
+    requested.mailboxes.some(({ address }) => addressKey(address.text) === addressKey(writer));
+  return isRequested ? 'asked' : 'by-policy';
 }

@@ -54,9 +54,9 @@ export function withConversionNotice(version: Version, language: Language): Vers
   const texts = textsWithNotice(octets, entity, { text }, 'top');
   // A message without a text that can be changed gets the notice as a file.
   const file = { name: 'notice.txt', mediaType: 'text/plain', charset: 'utf-8', octets: utf8Bytes(text) };
-  const made =
+  const result =
     texts.length === 0
       ? withFiles(octets, entity, [file], newBoundary)
       : octetsWithReplaced(octets, entity, texts);
-  return { ...version, ...entityOf(made) };
+  return { ...version, ...entityOf(result) };
 }

@@ -4,7 +4,7 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { fileWord } from '#domain/formats/mime/attachment.ts';
+import { fileLabel } from '#domain/formats/mime/attachment.ts';
 import { looseFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
@@ -16,7 +16,7 @@ import { bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { entityOf, withContent } from '../content/content.ts';
 import type { Ask } from '../contracts/requests.ts';
 import { certificateFile, isCertificateFile } from '../decrypt/attached-certificates.ts';
-import { isOpenPgpKeyFile, newsIn } from '../decrypt/attached-openpgp-keys.ts';
+import { isOpenPgpKeyFile, updatesIn } from '../decrypt/attached-openpgp-keys.ts';
 
 const FILES_MAX = 8; // As many as are taken to be kept.
 const PART_BYTES_MAX = 512 * 1024; // Encoded; no larger one is kept.
@@ -29,12 +29,12 @@ export async function detachKeyFiles(version: Version, from: string, ask: Ask): 
     .filter((part) => part.end - part.bodyStart <= PART_BYTES_MAX);
   for (const part of candidates.slice(0, FILES_MAX)) {
     const file = gather(decodedBody(version.octets, part));
-    const isKept = isOpenPgpKeyFile(part) ? keepsOpenPgp : keepsCertificates;
+    const isKept = isOpenPgpKeyFile(part) ? areOpenPgpKeysStored : areCertificatesStored;
     if (holdsKeysAlone(file) && (await isKept(file, from, ask))) files.add(part);
   }
   if (files.size === 0) return version;
   const { octets, taken } = withoutFiles(version.octets, version.entity, files);
-  return { ...withContent(version, entityOf(octets)), takenOut: taken.map(fileWord) };
+  return { ...withContent(version, entityOf(octets)), takenOut: taken.map(fileLabel) };
 }
 
 const BLOCKS = /-----BEGIN (CERTIFICATE|PKCS7|PGP PUBLIC KEY BLOCK)-----[\s\S]*?-----END \1-----/g;
@@ -48,20 +48,22 @@ function holdsKeysAlone(file: Uint8Array): boolean {
 }
 
 /** The sender's own and those of authorities; nothing else is in the file. */
-async function keepsCertificates(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
+async function areCertificatesStored(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
   const { certificates, hasMore } = certificateFile(file);
-  const areHis = certificates.every((one) => isCa(one) || bindsAddress(one, from));
-  if (hasMore || certificates.length === 0 || !areHis) return false;
+  const belongToSender = certificates.every((item) => isCa(item) || bindsAddress(item, from));
+  if (hasMore || certificates.length === 0 || !belongToSender) return false;
   return ask('areKept', { ids: certificates.map(({ sha256 }) => sha256) });
 }
 
-async function keepsOpenPgp(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
+async function areOpenPgpKeysStored(file: Uint8Array, from: string, ask: Ask): Promise<boolean> {
   const atMs = Date.now();
   const { keys, refused } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
-  const areHis = keys.every(({ addresses }) => addresses.some((one) => addressKey(one) === addressKey(from)));
-  if (refused.length > 0 || keys.length === 0 || !areHis) return false;
+  const belongToSender = keys.every(({ addresses }) =>
+    addresses.some((item) => addressKey(item) === addressKey(from)),
+  );
+  if (refused.length > 0 || keys.length === 0 || !belongToSender) return false;
   if (!(await ask('areKept', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;
   // A copy that says more than the one in the store is still of use.
   const sent = keys.map((key) => ({ ...key, origin: 'mail' as const }));
-  return (await newsIn(sent, from, { ports: { ask }, atMs })).length === 0;
+  return (await updatesIn(sent, from, { ports: { ask }, atMs })).length === 0;
 }

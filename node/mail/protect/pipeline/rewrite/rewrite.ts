@@ -15,7 +15,7 @@ import { cleanLine, withoutCommands } from '#domain/formats/mime/subject.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { autocryptField } from '#domain/mail/autocrypt.ts';
-import { deputyMark } from '#domain/mail/deputy-mark.ts';
+import { delegateMark } from '#domain/mail/deputy-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { type CopyGroup, groupCopies, type RecipientTraits } from '#domain/mail/groups.ts';
 import { applyEdits, deleteNamed, type HeaderEdit, replaceNamed } from '#domain/mail/rewrite.ts';
@@ -34,15 +34,15 @@ import { minimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
 import { entityOf, wellFormed, withContent } from '../content/content.ts';
 import { filesOfKinds, keyFilesFor } from '../content/key-files.ts';
 import { unpackedCopy } from '../content/winmail.ts';
-import type { LinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 import {
-  type FactsAnswer,
-  type Known,
+  type FactsResponse,
   keysByAddress,
+  type PolicyContext,
   type PolicySnapshot,
   type RecipientKeys,
 } from '../contracts/requests.ts';
-import type { StampedMail } from '../contracts/rewritten-mail.ts';
+import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { withConversionNotice, withStatusInBody } from './body-notices.ts';
 import { detachKeyFiles } from './detach-key-files.ts';
 import { askMailboxes, askPdfPasswords } from './passwords.ts';
@@ -50,7 +50,7 @@ import { askMailboxes, askPdfPasswords } from './passwords.ts';
 const BLIND = ['bcc', 'resent-bcc'];
 
 /** What the rule book says about all mails. */
-export interface StampPolicy {
+export interface RewritePolicy {
   /** What senders write in braces, lower case; by the rules of a recipient. */
   commands(recipient: string): ReadonlySet<string>;
   /** The author's OpenPGP key goes into the header. */
@@ -63,24 +63,24 @@ export interface StampPolicy {
 /** Obtains the PDF passwords and mailboxes that the plans need, then rewrites the message for each group of recipients. */
 export async function rewriteMail(
   mail: PlannedMail,
-  { facts, policy, policyOf }: Known<PolicySnapshot>,
-  ports: LinePorts,
-): Promise<StampedMail> {
+  { facts, policy, policyOf }: PolicyContext<PolicySnapshot>,
+  ports: PipelinePorts,
+): Promise<RewrittenMail> {
   const passwords = await askPdfPasswords(mail, facts, subjectCommands(policy, facts), ports);
   const mailboxes = await askMailboxes(mail, facts, ports);
-  const stampPolicy: StampPolicy = {
+  const rewritePolicy: RewritePolicy = {
     commands: (recipient) => subjectCommands(policyOf(recipient), facts),
     autocrypt: policy.book.book.autocrypt ?? true,
     detachKeys: (recipient) => policyOf(recipient).book.book.detachKeys ?? false,
     unpackWinmail: (recipient) => policyOf(recipient).book.book.unpackWinmail,
   };
-  return stampMail(mail, { passwords, mailboxes }, facts, stampPolicy, ports);
+  return rewriteGroups(mail, { passwords, mailboxes }, facts, rewritePolicy, ports);
 }
 
 /** The subject commands of a rule set, plus those for PDF and webmail passwords. */
 export const subjectCommands = (
   { commands }: PolicySnapshot,
-  { pdfPolicy, webmailReset }: FactsAnswer,
+  { pdfPolicy, webmailReset }: FactsResponse,
 ): ReadonlySet<string> =>
   new Set([
     ...commands,
@@ -88,13 +88,13 @@ export const subjectCommands = (
     ...(webmailReset === undefined ? [] : [webmailReset]),
   ]);
 
-export async function stampMail(
+export async function rewriteGroups(
   planned: PlannedMail,
-  { passwords, mailboxes }: Pick<StampedMail, 'passwords' | 'mailboxes'>,
-  facts: FactsAnswer,
-  policy: StampPolicy,
-  ports: LinePorts,
-): Promise<StampedMail> {
+  { passwords, mailboxes }: Pick<RewrittenMail, 'passwords' | 'mailboxes'>,
+  facts: FactsResponse,
+  policy: RewritePolicy,
+  ports: PipelinePorts,
+): Promise<RewrittenMail> {
   const known = keysByAddress(facts);
   const languageOf = (address = ''): Language => known.get(address)?.language ?? 'en';
   const traits: RecipientTraits = {
@@ -113,7 +113,7 @@ export async function stampMail(
   const hasKeys = Object.values(keyFiles).some((files) => files.length > 0);
   const mail = hasKeys ? planned : { ...planned, plans: planned.plans.map(planWithoutKeys) };
   const plans = mail.plans.map((plan) =>
-    [passwords, mailboxes].some((asked) => asked.get(plan.recipient)?.answer.kind === 'waits')
+    [passwords, mailboxes].some((entries) => entries.get(plan.recipient)?.answer.kind === 'waits')
       ? { ...plan, copies: [] }
       : plan,
   );
@@ -133,27 +133,27 @@ export async function stampMail(
     const given = { commands, autocrypt, detachKeys, toOurs, isForOwnProgram, unpackWinmail };
     const language = (known.get(reader)?.isOurs ? null : facts.senderLanguage) ?? languageOf(reader);
     const settings = { ...given, language, files };
-    const version = await stampVersion(group, mail, settings, ports);
+    const version = await rewriteVersion(group, mail, settings, ports);
     const place = group.copy.verify?.inBody;
-    const told = place && {
+    const bodyStatus = place && {
       place,
       language: settings.language,
       own: known.get(reader)?.notices?.body,
       isFromOutside: mail.facts.zone === 'outside' || isResent(mail, group),
       scratch: ports.settings.layout.scratch,
     };
-    groups.push({ ...group, version: told ? withStatusInBody(version, told) : version });
+    groups.push({ ...group, version: bodyStatus ? withStatusInBody(version, bodyStatus) : version });
   }
   return { ...mail, passwords, mailboxes, groups, keyFiles };
 }
 
-type StampPorts = Pick<LinePorts, 'ask'> & {
-  readonly keys: Pick<LinePorts['keys'], 'mac'>;
+type RewritePorts = Pick<PipelinePorts, 'ask'> & {
+  readonly keys: Pick<PipelinePorts['keys'], 'mac'>;
   /** Absent in a dry run, which no gateway has told anything. */
-  readonly settings?: Pick<LinePorts['settings'], 'afterGateway'>;
+  readonly settings?: Pick<PipelinePorts['settings'], 'afterGateway'>;
 };
 
-interface StampSettings {
+interface RewriteSettings {
   /** What senders write in braces, lower case. */
   readonly commands: ReadonlySet<string>;
   /** The field of the author's key; null: none. */
@@ -171,7 +171,7 @@ interface StampSettings {
   readonly files: readonly SmallFile[];
 }
 
-export async function stampVersion(
+export async function rewriteVersion(
   group: CopyGroup,
   mail: PlannedMail,
   {
@@ -183,64 +183,64 @@ export async function stampVersion(
     unpackWinmail,
     language,
     files,
-  }: StampSettings,
-  ports: StampPorts,
+  }: RewriteSettings,
+  ports: RewritePorts,
 ): Promise<Version> {
   const { copy } = group;
   const outside = mail.facts.zone === 'outside';
   const isRetry = isResent(mail, group);
   // Repairing decrypted content could reveal HTML that was not disarmed.
-  const mended = wellFormed(group.version, !outside && !isRetry && !copy.untouched);
-  const converted = unpackedCopy(mended, { copy, outside, toOurs, setting: unpackWinmail });
+  const repaired = wellFormed(group.version, !outside && !isRetry && !copy.untouched);
+  const converted = unpackedCopy(repaired, { copy, outside, toOurs, setting: unpackWinmail });
   const version = withConversionNotice(converted, language);
   const { header } = version.entity;
   // RFC 5322 §3.6.3, §3.6.6: nobody but the blind recipient may see it; as Postfix does, whatever the rules say.
-  const isTold = outside && (await isToldBefore(version, mail, ports));
+  const hasStatus = outside && (await hasUpstreamStatus(version, mail, ports));
   const cleaned = outside
-    ? stripForged(version.entity, isTold)
+    ? stripForged(version.entity, hasStatus)
     : BLIND.flatMap((name) => deleteNamed(header, name));
-  let stamped = withEdits(version, cleaned);
+  let rewritten = withEdits(version, cleaned);
   // It still has the status of the first attempt.
-  if (isRetry) stamped = withEdits(stamped, stripForged(stamped.entity));
+  if (isRetry) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
   const sendsKeys = !outside && keysAskedFor(mail.facts.commands).length > 0;
   // A colleague who passes it on to a partner gives the command again. From outside it would be one of a stranger's.
   const isKept = copy.untouched && !outside && toOurs && !sendsKeys;
-  if (!outside && !toOurs) stamped = withSubject(stamped, withoutOwnTags);
-  if (!isKept) stamped = withSubject(stamped, (subject) => withoutCommands(subject, commands));
+  if (!outside && !toOurs) rewritten = withSubject(rewritten, withoutOwnTags);
+  if (!isKept) rewritten = withSubject(rewritten, (subject) => withoutCommands(subject, commands));
   // One that the author's own program wrote stands: there must not be two.
-  if (autocrypt && !copy.untouched && fieldsNamed(stamped.entity.header, 'autocrypt').length === 0) {
-    stamped = withEdits(stamped, [{ kind: 'append', bytes: autocrypt }]);
+  if (autocrypt && !copy.untouched && fieldsNamed(rewritten.entity.header, 'autocrypt').length === 0) {
+    rewritten = withEdits(rewritten, [{ kind: 'append', bytes: autocrypt }]);
   }
   // What the gateway in front of the scanner says stays, unless this one has opened more.
-  if (copy.verify && !(isTold && !version.opened)) {
-    if (isTold) stamped = withEdits(stamped, stripForged(stamped.entity));
+  if (copy.verify && !(hasStatus && !version.opened)) {
+    if (hasStatus) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
     if (detachKeys && outside && mail.from !== null)
-      stamped = await detachKeyFiles(stamped, mail.from, ports.ask);
+      rewritten = await detachKeyFiles(rewritten, mail.from, ports.ask);
     const edits = await statusEdits({
-      entity: stamped.entity,
+      entity: rewritten.entity,
       verdict: version.verdict,
-      takenOut: stamped.takenOut ?? [],
+      takenOut: rewritten.takenOut ?? [],
       conversions: version,
       tagSubject: isForOwnProgram ? tagForOwnProgram(copy.verify, version.verdict) : copy.verify.tagSubject,
       spoolId: mail.header.spoolId,
       language,
       mac: (data) => ports.keys.mac({ purpose: 'status-header', data }),
     });
-    stamped = withEdits(stamped, edits);
+    rewritten = withEdits(rewritten, edits);
   }
   if (copy.deputyFor !== undefined)
-    stamped = withEdits(stamped, deputyMark(stamped.entity, copy.deputyFor, language));
+    rewritten = withEdits(rewritten, delegateMark(rewritten.entity, copy.deputyFor, language));
   for (const edit of copy.headerEdits) {
-    const { header: current } = stamped.entity;
-    stamped = withEdits(
-      stamped,
+    const { header: current } = rewritten.entity;
+    rewritten = withEdits(
+      rewritten,
       edit.kind === 'delete'
         ? deleteNamed(current, edit.name.toLowerCase())
         : [{ kind: 'append', bytes: textField(edit.name, edit.value) }],
     );
   }
-  if (files.length === 0) return stamped;
-  return withContent(stamped, entityOf(withFiles(stamped.octets, stamped.entity, files, newBoundary)));
+  if (files.length === 0) return rewritten;
+  return withContent(rewritten, entityOf(withFiles(rewritten.octets, rewritten.entity, files, newBoundary)));
 }
 
 /** Its recipient has sent it again for decryption: it comes from inside, but its content is a stranger's. */
@@ -262,10 +262,10 @@ function tagForOwnProgram(
 }
 
 /** By the gateway that a listener of ours is behind (docs/guides/hybrid.md). Anywhere else a status is a stranger's. */
-async function isToldBefore(
+async function hasUpstreamStatus(
   version: Version,
   { header }: PlannedMail,
-  { settings, keys }: StampPorts,
+  { settings, keys }: RewritePorts,
 ): Promise<boolean> {
   if (!settings?.afterGateway.includes(header.session.listener)) return false;
   return hasOurStatus(version.entity.header, (data) => keys.mac({ purpose: 'status-header', data }));
@@ -274,7 +274,7 @@ async function isToldBefore(
 /** Only where From is the author: the field is for that address alone. */
 async function ownAutocrypt(
   { from, facts: { author } }: PlannedMail,
-  facts: FactsAnswer,
+  facts: FactsResponse,
 ): Promise<Uint8Array | null> {
   if (author === null || from === null || facts.authorKey === null) return null;
   if (addressKey(from) !== addressKey(author)) return null;

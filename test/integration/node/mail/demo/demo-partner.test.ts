@@ -15,7 +15,7 @@ import {
 } from '#node/mail/demo/demo-material.ts';
 import { type DemoPartner, demoPartner } from '#node/mail/demo/demo-partner.ts';
 import { type KnownToPartner, readAsPartner } from '#node/mail/demo/read-as-partner.ts';
-import { answerAsPartner } from '#node/mail/demo/reply-as-partner.ts';
+import { replyAsPartner } from '#node/mail/demo/reply-as-partner.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
@@ -143,7 +143,7 @@ describe('the partner answers', () => {
   it('signed and encrypted to the certificate that came along, and OpenSSL opens it', async () => {
     const raw = mailFromAlice(signedByAlice());
     const request = { raw, recipients: [DEMO_PARTNER], known: NOBODY, atMs: now };
-    const answer = await answerAsPartner(layout, partner, DEMO_USER, request);
+    const answer = await replyAsPartner(layout, partner, DEMO_USER, request);
     assert.deepEqual([answer.from, answer.to], [DEMO_PARTNER, DEMO_USER]);
     assert.match(Buffer.from(answer.raw).toString('latin1'), /^Subject: Re: Plans\r$/m);
     alice.file('answer.eml', Buffer.from(answer.raw));
@@ -185,7 +185,7 @@ describe('the partner answers', () => {
       const { reading } = await readAsPartner(layout, partner, request);
       assert.deepEqual([reading.encryption, reading.signature], ['opened', 'valid']);
       assert.equal(reading.text, 'Grüße, the plans\n');
-      const answer = Buffer.from((await answerAsPartner(layout, partner, DEMO_USER, request)).raw);
+      const answer = Buffer.from((await replyAsPartner(layout, partner, DEMO_USER, request)).raw);
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(answer.toString('latin1'))?.[0];
       const { status, stdout, stderr } = gpg.run(['--decrypt'], armour ?? '');
       assert.equal(status, 0, stderr);
@@ -200,11 +200,11 @@ describe('the partner answers', () => {
     const clear = Buffer.from(`From: ${DEMO_USER}\r\nSubject: Hi\r\n${CONTENT}`);
     const request = { raw: clear, recipients: [DEMO_PARTNER], known: NOBODY, atMs: now };
     const refused = { code: 'not-answerable' };
-    await assert.rejects(answerAsPartner(layout, partner, DEMO_USER, request), refused);
-    await assert.rejects(answerAsPartner(layout, partner, null, request), refused);
+    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, request), refused);
+    await assert.rejects(replyAsPartner(layout, partner, null, request), refused);
     const forOthers = { ...request, recipients: ['carol@elsewhere.example'] };
-    await assert.rejects(answerAsPartner(layout, partner, DEMO_USER, forOthers), refused);
+    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, forOthers), refused);
     const byPgp = { ...request, recipients: [DEMO_PARTNER_PGP] };
-    await assert.rejects(answerAsPartner(layout, partner, DEMO_USER, byPgp), refused);
+    await assert.rejects(replyAsPartner(layout, partner, DEMO_USER, byPgp), refused);
   });
 });

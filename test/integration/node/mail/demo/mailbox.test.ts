@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type KeptMail, keptMails } from '#node/mail/demo/message-store.ts';
+import { createMessageStore, type StoredMessage } from '#node/mail/demo/message-store.ts';
 import { start } from '#node/mail/demo/start.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -40,7 +40,7 @@ describe('the mailbox', () => {
   it('shows what arrived, the newest first, and gives it back octet by octet', async () => {
     await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: MAIL });
     await submit(port, { from: '', to: ['c@elsewhere.example'], mail: MAIL.replace('folded', 'second') });
-    const [second, first] = await ipc.call<KeptMail[]>('list', {});
+    const [second, first] = await ipc.call<StoredMessage[]>('list', {});
     assert.deepEqual(
       [first?.sender, first?.recipients, first?.subject],
       ['a@example.org', ['b@elsewhere.example'], 'folded subject'],
@@ -71,7 +71,7 @@ describe('the mailbox', () => {
 
 describe('kept mails', () => {
   it('are at most two hundred; the oldest go first', () => {
-    const mails = keptMails();
+    const mails = createMessageStore();
     for (let i = 0; i < 205; i += 1) {
       mails.add({ atMs: i, sender: null, recipients: [], raw: Buffer.from(`Subject: ${i}\r\n\r\n`) });
     }
@@ -82,7 +82,7 @@ describe('kept mails', () => {
   });
 
   it('hold no more octets than there is room for', () => {
-    const mails = keptMails();
+    const mails = createMessageStore();
     const raw = Buffer.alloc(100 * 1024 * 1024);
     for (let i = 0; i < 4; i += 1) mails.add({ atMs: i, sender: null, recipients: [], raw });
     assert.equal(mails.list().length, 2);

@@ -10,7 +10,7 @@ import { describe, it } from 'node:test';
 import { dkimVerify } from 'mailauth/lib/dkim/verify.js';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { dkimRecord } from '#domain/mail/dkim/dkim-record.ts';
-import { finishCopy, type LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import { finishCopy, type OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning, SigningKey } from '#node/mail/dkim/signing-key.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
@@ -154,7 +154,7 @@ describe('hiding internal hosts', () => {
     `received: from pc7.corp (10.0.7.7; x) by mail.corp; ${date} (mail.corp)\r\n`;
   const hidden = `Received: by gateway.example.org with ESMTP id g.1.A;\r\n\t${date}\r\nReceived: by internal.invalid;\r\n\t${date}\r\n`;
   const rest = `From: a@${DOMAIN}\r\n\r\nReceived: from the body\r\n`;
-  const finished = async (mail: string, more: Partial<LeavingCopy> = {}): Promise<Buffer> =>
+  const finished = async (mail: string, more: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
     Buffer.concat([
       ...(await finishCopy({ header, pieces: [Buffer.from(mail)], ...more }, signing, ports)).pieces,
     ]);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { type Directory, directorySchema } from '#domain/users/directories.ts';
-import { type AskedPeople, askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache, type DirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
@@ -44,7 +44,7 @@ after(async () => {
 });
 
 interface Stage {
-  readonly people: AskedPeople;
+  readonly people: DirectoryCache;
   readonly searches: DirectorySearch[];
   nowMs: number;
   /** Instead of the answer time of the asker: a test does not wait for it. */
@@ -75,7 +75,9 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', peopl
     },
   };
   const keys = { openToken: async () => Buffer.from(LDAP_ADMIN.password) };
-  return Object.assign(made, { people: askedPeople({ models, fetch, keys, nowMs: () => made.nowMs }) });
+  return Object.assign(made, {
+    people: createDirectoryCache({ models, fetch, keys, nowMs: () => made.nowMs }),
+  });
 }
 
 describe('a directory that is asked when a mail needs it', () => {

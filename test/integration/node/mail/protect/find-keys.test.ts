@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { joinParts, keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
-import { findKeys, readNews } from '#node/mail/protect/pipeline/classify/find-keys.ts';
+import { findKeys, importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
@@ -49,7 +49,11 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
   const ask = (async (question: string, params: never) => answers[question]!(params)) as unknown as Ask;
   const mail = { spoolId: 'x', messageId: null };
   if (here)
-    await readNews({ newsOf: fingerprintOf(), address, source: 'Server', files: [there] }, Date.now(), ask);
+    await importKeyUpdates(
+      { newsOf: fingerprintOf(), address, source: 'Server', files: [there] },
+      Date.now(),
+      ask,
+    );
   else
     assert.equal(
       (await findKeys(new Map([[address, ['openpgp']]]), mail, Date.now(), ask)).mayHaveChanged,

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import type { StampedMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
 import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
@@ -64,10 +64,10 @@ describe('a forwarded mail', () => {
     };
     const ports = { settings: { hostname: 'gw.example' } };
     const late = await protectMail(
-      mail as unknown as StampedMail,
-      facts as unknown as FactsAnswer,
+      mail as unknown as RewrittenMail,
+      facts as unknown as FactsResponse,
       new Set(),
-      ports as unknown as LinePorts,
+      ports as unknown as PipelinePorts,
     );
     assert.deepEqual([late.outgoing, late.returned], [[], []]);
     assert.deepEqual(

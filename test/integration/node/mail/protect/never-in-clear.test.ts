@@ -14,15 +14,15 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { compileRuleBook } from '#domain/policy/compile.ts';
 import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/classify.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import type { FactsAnswer, FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import type { StampedMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsRequest, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
 import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
-import { relayMail } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
+import { enqueueMail } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
-import { stampMail } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { rewriteGroups } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { fuzzSeed } from '../../../../support/fault/mutation.ts';
@@ -54,7 +54,7 @@ const ED25519 = Buffer.from(
 );
 
 /** Each has one, under a key that is nowhere. */
-const MAILBOXES: StampedMail['mailboxes'] = new Map(
+const MAILBOXES: RewrittenMail['mailboxes'] = new Map(
   TO.map((address) => [
     address,
     {
@@ -123,7 +123,7 @@ function answerer({ signingKeys, stamp }: Random) {
   return async (question: string): Promise<unknown> => (answers[question] ?? failing)();
 }
 
-function later(facts: FactsAnswer, keysThen: Random['keysThen']): FactsAnswer {
+function later(facts: FactsResponse, keysThen: Random['keysThen']): FactsResponse {
   if (keysThen === 'there') return facts;
   const key = { gone: null, wrong: Buffer.from('no key at all'), 'for signatures': ED25519 }[keysThen];
   const recipients = facts.recipients.map((one) => ({ ...one, certificate: key, openPgpKey: key }));
@@ -144,7 +144,7 @@ function bookOf({ methods, otherwise, sign, form, timeStamp, attachKeys }: Rando
 
 async function queuedOf(
   given: Random,
-  layout: LinePorts['settings']['layout'],
+  layout: PipelinePorts['settings']['layout'],
   message = MAIL,
   book = bookOf(given),
 ): Promise<QueueCopy[]> {
@@ -158,7 +158,7 @@ async function queuedOf(
     },
     queue: { write: async (copies: readonly QueueCopy[]) => void queued.push(...copies) },
     left: new Set(),
-  } as unknown as LinePorts;
+  } as unknown as PipelinePorts;
   const header = {
     v: 1,
     spoolId: 'gateway-1.1.0123456789ABCDEFGHJKMNPQRS',
@@ -169,7 +169,7 @@ async function queuedOf(
   assert.ok(parsed.kind === 'continue');
   const policy = { book: compileRuleBook(book) };
   const askFacts = async (question: object) => ({
-    facts: factsAbout(question as FactsQuestion),
+    facts: factsAbout(question as FactsRequest),
     policy,
     policyOf: () => policy,
   });
@@ -184,7 +184,7 @@ async function queuedOf(
     unpackWinmail: () => undefined,
   };
   try {
-    const stamped = await stampMail(
+    const stamped = await rewriteGroups(
       planned,
       { passwords: new Map(), mailboxes: MAILBOXES },
       facts,
@@ -192,7 +192,7 @@ async function queuedOf(
       ports,
     );
     const done = await protectMail(stamped, later(facts, given.keysThen), commands, ports);
-    await relayMail(done, false, ports);
+    await enqueueMail(done, false, ports);
   } catch (error) {
     // It stays in the spool, and is tried again.
     assert.ok(error instanceof Error);

@@ -16,8 +16,8 @@ import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { UNPROTECTED } from '#domain/policy/plan.ts';
 import status from '#locales/en/status.json' with { type: 'json' };
 import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { votingButtons, writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
 import {
   bob,
@@ -254,11 +254,11 @@ const PROTECTIONS: Readonly<Record<string, (entity: Buffer) => string>> = {
 async function delivered(version: Version, isBinary: boolean): Promise<Buffer> {
   const copy = { decrypt: true, verify: { tagSubject: false }, protection: UNPROTECTED, headerEdits: [] };
   const mail = { facts: { zone: 'outside', commands: new Set() }, header: { spoolId: 'x', session: {} } };
-  const { octets } = await stampVersion(
+  const { octets } = await rewriteVersion(
     { version, copy } as unknown as CopyGroup,
     mail as unknown as PlannedMail,
     { commands: new Set(), language: 'en', files: [], autocrypt: null, detachKeys: false, toOurs: true },
-    { keys: { mac: async () => bytes('mac') } } as unknown as LinePorts,
+    { keys: { mac: async () => bytes('mac') } } as unknown as PipelinePorts,
   );
   return Buffer.from(gather(isBinary ? (sevenBitForm(octets)?.pieces() ?? assert.fail()) : octets.chunks()));
 }

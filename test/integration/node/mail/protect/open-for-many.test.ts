@@ -10,8 +10,8 @@ import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { packetsOf } from '#node/formats/crypto/openpgp/packets.ts';
 import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { sessionKeyOf } from '#node/pki/keys/process/openpgp-session.ts';
@@ -56,9 +56,9 @@ async function openedFor(
   }));
   const { versions } = await openMail(
     mail as unknown as ClassifiedMail,
-    { recipients } as unknown as FactsAnswer,
+    { recipients } as unknown as FactsResponse,
     () => ({}),
-    { settings: { layout: { scratch: people.folder } }, keys } as unknown as LinePorts,
+    { settings: { layout: { scratch: people.folder } }, keys } as unknown as PipelinePorts,
   );
   return { opened: [...versions.values()].map(({ opened }) => opened), readings };
 }

@@ -8,8 +8,8 @@ import { after, before, describe, it } from 'node:test';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { ClassifiedMail, Version } from '#domain/mail/stages.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 
 const alice = 'alice@example.org';
@@ -51,8 +51,8 @@ async function opened(entity: string): Promise<Version> {
   const recipient = { address: alice, isOurs: true, decryptCertificates: [], decryptOpenPgp: [] };
   const identity = { name: 'Bob', addresses: [bob], fingerprint: 'f', issuer: null, claimedAtMs: null };
   const ports = { settings: { layout: { scratch: folder } }, ask: async () => ({ problem: null, identity }) };
-  const facts = { recipients: [recipient] } as unknown as FactsAnswer;
-  const version = (await openMail(mail, facts, () => ({}), ports as unknown as LinePorts)).versions.get(
+  const facts = { recipients: [recipient] } as unknown as FactsResponse;
+  const version = (await openMail(mail, facts, () => ({}), ports as unknown as PipelinePorts)).versions.get(
     alice,
   );
   assert.ok(version);

@@ -24,8 +24,8 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { demoPartner, partnerPort } from '#node/mail/demo/demo-partner.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import type { CertificateValidator, SignerQuery } from '#node/pki/validation/port.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
@@ -121,7 +121,7 @@ export async function openingStage(judge?: CertificateValidator['validateSigner'
     settings: { layout, afterGateway: [] },
     ask,
     keys: partnerPort(keys),
-  } as unknown as LinePorts;
+  } as unknown as PipelinePorts;
 
   async function read(bytes: Buffer, body: string, language: Language): Promise<ReadMail> {
     const octets = octetsOf(bytes);
@@ -135,7 +135,7 @@ export async function openingStage(judge?: CertificateValidator['validateSigner'
       facts: { zone: 'outside' },
       from: from.ok ? from.address.text : null,
     } as unknown as ClassifiedMail;
-    const facts = { recipients: [recipient], knowledge: null } as unknown as FactsAnswer;
+    const facts = { recipients: [recipient], knowledge: null } as unknown as FactsResponse;
     const version = (await openMail(mail, facts, () => ({}), ports)).versions.get(alice);
     assert.ok(version);
     return readingOf(version, language);

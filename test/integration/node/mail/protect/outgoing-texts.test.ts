@@ -14,9 +14,9 @@ import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { innerEntity } from '#node/mail/protect/pipeline/protect/inner-entity.ts';
-import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { readByPython } from '../../../../support/mail-reader.ts';
 
@@ -50,11 +50,11 @@ async function stamped(mail: Buffer): Promise<Version> {
     copy: { untouched: false, verify: null, headerEdits: [] },
   } as unknown as CopyGroup;
   const planned = { facts: { zone: 'inside', commands: new Set() } } as unknown as PlannedMail;
-  return stampVersion(
+  return rewriteVersion(
     group,
     planned,
     { commands: new Set(), language: 'en', files: [], autocrypt: null, detachKeys: false },
-    {} as LinePorts,
+    {} as PipelinePorts,
   );
 }
 

@@ -19,10 +19,10 @@ import {
 } from '#domain/partners/pdf/pdf-policy.ts';
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
 import { type Outbox, openOutbox } from '#node/mail/protect/outbox/outbox.ts';
-import { type PdfPasswordPorts, pdfPasswords } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { type PdfPasswordPorts, pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { pdfMailings } from '#node/mail/protect/pdf/pdf-reminders.ts';
 import type { PdfWaitPorts } from '#node/mail/protect/pdf/pending-passwords.ts';
-import type { PdfPasswordQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { PdfPasswordRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { pdfKeysClient } from '#node/pki/keys/client.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
@@ -138,7 +138,7 @@ async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
 }
 
 let mails = 0;
-function question(recipient: string): PdfPasswordQuestion {
+function question(recipient: string): PdfPasswordRequest {
   mails += 1;
   const spoolId = `gateway-1.1.MAIL${mails}`;
   const base = {
@@ -170,10 +170,10 @@ describe('an open invitation', () => {
   const bob = 'bob@partner.example';
   it('is repeated on its days, once each, whoever looks', async () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org' });
-    const answer = await pdfPasswords(ports)(question(bob));
+    const answer = await pdfPasswordHandler(ports)(question(bob));
     assert.ok(answer.kind === 'waits' && answer.why === 'registration');
     assert.match(answer.invitationLink ?? '', /^https:\/\/portal\.example\.org\/register\//);
-    const second = await pdfPasswords(ports)(question(bob));
+    const second = await pdfPasswordHandler(ports)(question(bob));
     assert.ok(second.kind === 'waits' && second.invitationLink === null, 'one invitation for all');
     const other = pdfMailings({ ...ports, node: 'gateway-2' });
     const mine = pdfMailings(ports);
@@ -203,10 +203,10 @@ describe('a password that goes by the messenger', () => {
     await setPolicy({ delivery: 'messenger', messengerUrl });
     messengerStatus = 503;
     const ask = question('carol@partner.example');
-    const first = await pdfPasswords(ports)(ask);
+    const first = await pdfPasswordHandler(ports)(ask);
     assert.ok(first.kind === 'waits' && first.why === 'messenger');
     messengerStatus = 204;
-    const second = await pdfPasswords(ports)(ask);
+    const second = await pdfPasswordHandler(ports)(ask);
     assert.ok(second.kind === 'ready' && second.isNew && second.delivery === 'messenger');
     assert.equal(orders.length, 2);
     const [refused, taken] = orders;
@@ -231,7 +231,7 @@ describe('a password that goes by the messenger', () => {
     const { stream, version } = second;
     assert.equal(body.password, await pdfKeys.pdfPassword({ stream, version }));
     assert.equal(body.recipient, 'carol@partner.example');
-    const third = await pdfPasswords(ports)(question('carol@partner.example'));
+    const third = await pdfPasswordHandler(ports)(question('carol@partner.example'));
     assert.equal(third.kind, 'ready');
     assert.equal(orders.length, 2, 'ordered once');
     await setPolicy({});
@@ -244,13 +244,13 @@ describe('a password that the messenger takes while there is no quorum', () => {
     const before = orders.length;
     messengerStatus = 503;
     const ask = question('greta@partner.example');
-    const first = await pdfPasswords(ports)(ask);
+    const first = await pdfPasswordHandler(ports)(ask);
     assert.ok(first.kind === 'waits' && first.why === 'messenger', 'made, and not taken yet');
     cutOff = true;
     messengerStatus = 204;
-    const second = await pdfPasswords(ports)(ask);
+    const second = await pdfPasswordHandler(ports)(ask);
     assert.equal(second.kind, 'ready');
-    assert.equal((await pdfPasswords(ports)(question('greta@partner.example'))).kind, 'ready');
+    assert.equal((await pdfPasswordHandler(ports)(question('greta@partner.example'))).kind, 'ready');
     assert.equal(orders.length, before + 2, 'refused once, taken once');
     assert.equal(facts, 1);
     const handedOver = (): boolean =>
@@ -273,15 +273,15 @@ describe('a password that the messenger takes while there is no quorum', () => {
 
 describe('without a quorum', () => {
   it('the first PDF waits, a known pair goes on', async () => {
-    const known = await pdfPasswords(ports)(question('dora@partner.example'));
+    const known = await pdfPasswordHandler(ports)(question('dora@partner.example'));
     assert.equal(known.kind, 'ready');
     cutOff = true;
-    const again = await pdfPasswords(ports)(question('dora@partner.example'));
+    const again = await pdfPasswordHandler(ports)(question('dora@partner.example'));
     assert.ok(again.kind === 'ready' && !again.isNew);
-    const fresh = await pdfPasswords(ports)(question('erik@partner.example'));
+    const fresh = await pdfPasswordHandler(ports)(question('erik@partner.example'));
     assert.ok(fresh.kind === 'waits' && fresh.why === 'quorum');
     cutOff = false;
-    const later = await pdfPasswords(ports)(question('erik@partner.example'));
+    const later = await pdfPasswordHandler(ports)(question('erik@partner.example'));
     assert.ok(later.kind === 'ready' && later.isNew);
   });
 });
@@ -290,7 +290,7 @@ describe('two gateways', () => {
   it('that send to the same new partner at the same moment make one password', async () => {
     const asked = await Promise.all(
       [1, 2, 3].map((n) =>
-        pdfPasswords({ ...ports, node: `gateway-${n}` })(question('fritz@partner.example')),
+        pdfPasswordHandler({ ...ports, node: `gateway-${n}` })(question('fritz@partner.example')),
       ),
     );
     const ready = asked.filter((a) => a.kind === 'ready');

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import type { FactsAnswer } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { ruleAlerts } from '#node/mail/protect/pipeline/notify/rule-alerts.ts';
 import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
@@ -133,8 +133,8 @@ describe('an alert', () => {
     };
     const alerts = await ruleAlerts(
       { ...mail, plans: mail.plans.map((plan) => ({ ...plan, asks: ask })) },
-      facts as unknown as FactsAnswer,
-      ports as unknown as LinePorts,
+      facts as unknown as FactsResponse,
+      ports as unknown as PipelinePorts,
     );
     const from = alerts.map(({ pieces }) => /^From: .*$/m.exec(Buffer.concat(pieces).toString())?.[0]);
     assert.deepEqual(from, ['From: <MAILER-DAEMON@example.org>', 'From: <MAILER-DAEMON@gw.mother.example>']);

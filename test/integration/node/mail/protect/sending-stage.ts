@@ -23,16 +23,16 @@ import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-fact
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/classify.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
-import { stampMail } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
-import { answersTo } from '#node/mail/protect/requests/request-handlers.ts';
+import { rewriteGroups } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { createRequestHandler } from '#node/mail/protect/requests/request-handlers.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
@@ -106,10 +106,10 @@ export async function sendingStage(): Promise<SendingStage> {
   await publish(DEFAULT_RULE_BOOK);
   const nowMs = (): number => Date.now();
   const fetch = { searchDirectory: () => assert.fail('no directory here') };
-  const answer = answersTo({
+  const answer = createRequestHandler({
     models,
     judge: certificateValidator(models, validationHere(nowMs), nowMs),
-    directory: askedPeople({ models, fetch, keys, nowMs }),
+    directory: createDirectoryCache({ models, fetch, keys, nowMs }),
     learn: () => {},
     keepOpenPgpKey: () => {},
     areKept: async () => false,
@@ -138,7 +138,7 @@ export async function sendingStage(): Promise<SendingStage> {
     render: false,
     afterGateway: ['scanned'],
   };
-  const ports = { settings, ask, keys } as unknown as LinePorts;
+  const ports = { settings, ask, keys } as unknown as PipelinePorts;
   let mails = 0;
 
   return {
@@ -180,7 +180,7 @@ export async function sendingStage(): Promise<SendingStage> {
         detachKeys: () => detachKeys,
         unpackWinmail: () => unpackWinmail,
       };
-      const stamped = await stampMail(
+      const stamped = await rewriteGroups(
         planned,
         { passwords: new Map(), mailboxes: new Map() },
         facts,

@@ -21,8 +21,8 @@ import {
   webmailPolicyDecider,
 } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
-import { type ChangePorts, tellAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
-import { mailboxAnswers } from '#node/mail/protect/webmail/mailbox-requests.ts';
+import { type ChangePorts, publishAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
+import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { pdfKeysClient } from '#node/pki/keys/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -53,7 +53,7 @@ let cutOff = false;
 let fed = 0n;
 let messengerAnswers = true;
 const orders: string[] = [];
-let ports: ChangePorts & Parameters<typeof mailboxAnswers>[0];
+let ports: ChangePorts & Parameters<typeof mailboxHandler>[0];
 
 async function feed(): Promise<void> {
   for (const event of (await gateway.events()).slice(Number(fed))) {
@@ -121,12 +121,12 @@ after(async () => {
 let mails = 0;
 const ask = (recipient: string, reset = false) => {
   mails += 1;
-  return mailboxAnswers(ports)({ spoolId: `gateway-1.1.MAIL${mails}`, sender: alice, recipient, reset });
+  return mailboxHandler(ports)({ spoolId: `gateway-1.1.MAIL${mails}`, sender: alice, recipient, reset });
 };
 
 /** What was queued for a mailbox since the last look, each with the mail that follows. */
 async function told(): Promise<{ isClosed: boolean; mail: string }[]> {
-  await tellAccountChanges(ports);
+  await publishAccountChanges(ports);
   const found: { isClosed: boolean; mail: string }[] = [];
   const folder = gateway.layout.queueReady;
   for (const name of readdirSync(folder)) {

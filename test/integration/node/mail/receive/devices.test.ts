@@ -9,8 +9,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { deviceMarksPath } from '#node/mail/receive/devices/device-access.ts';
-import { type DeviceMarks, marksIn } from '#node/mail/receive/devices/device-activity.ts';
+import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
+import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
 import { sha256, verifierText } from '#node/platform/auth/scram.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -79,10 +79,10 @@ describe('a device that signs in', () => {
     return talk;
   }
 
-  const told = (which: (refused: DeviceMarks['refused'][number]) => boolean): Promise<void> => {
-    const text = (): string | null => readTextIfExists(deviceMarksPath(receive.layout));
+  const told = (which: (refused: DeviceActivity['refused'][number]) => boolean): Promise<void> => {
+    const text = (): string | null => readTextIfExists(deviceActivityPath(receive.layout));
     return until(
-      () => marksIn(text())?.refused.some(which) ?? false,
+      () => parseDeviceActivity(text())?.refused.some(which) ?? false,
       10_000,
       () => text() ?? 'nothing is told',
     );
@@ -262,7 +262,7 @@ describe('a device that signs in', () => {
     await guess('wrong', 454);
     await guess(PASSWORD, 235);
     await told(({ why }) => why === 'locked');
-    const marks = marksIn(readTextIfExists(deviceMarksPath(receive.layout)))!;
+    const marks = parseDeviceActivity(readTextIfExists(deviceActivityPath(receive.layout)))!;
     assert.ok(
       marks.refused.some(
         ({ device: name, why, count }) => name === 'scanner' && why === 'password' && count >= 5,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { after, before, describe, it } from 'node:test';
-import { dnsQuestions } from '#node/mail/receive/connection-policy/dns-checks.ts';
+import { createDnsChecker } from '#node/mail/receive/connection-policy/dns-checks.ts';
 import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
 import { runningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
 import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
@@ -51,7 +51,7 @@ describe('questions to DNS', () => {
   after(() => resolver?.stop());
 
   it('tell yes from no', async () => {
-    const { ask } = dnsQuestions(resolver.server);
+    const { ask } = createDnsChecker(resolver.server);
     assert.equal(await ask('peerName', '192.0.2.7'), 'yes');
     assert.equal(await ask('peerName', '192.0.2.8'), 'no', 'the name leads elsewhere');
     assert.equal(await ask('peerName', '192.0.2.9'), 'no');
@@ -92,11 +92,11 @@ describe('questions to DNS', () => {
     await new Promise<void>((resolve) => silent.bind(0, '127.0.0.1', resolve));
     const { port } = silent.address();
     try {
-      assert.equal(await dnsQuestions(`127.0.0.1:${port}`).ask('senderDomain', 'x.example'), 'unsure');
-      assert.equal(await dnsQuestions(`127.0.0.1:${port}`).nameOf('192.0.2.7'), null);
+      assert.equal(await createDnsChecker(`127.0.0.1:${port}`).ask('senderDomain', 'x.example'), 'unsure');
+      assert.equal(await createDnsChecker(`127.0.0.1:${port}`).nameOf('192.0.2.7'), null);
     } finally {
       silent.close();
     }
-    assert.equal(await dnsQuestions(`127.0.0.1:${port}`).ask('peerName', '192.0.2.7'), 'unsure');
+    assert.equal(await createDnsChecker(`127.0.0.1:${port}`).ask('peerName', '192.0.2.7'), 'unsure');
   });
 });

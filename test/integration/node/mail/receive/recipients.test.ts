@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
-import { answerOf } from '#node/mail/receive/recipient-verification.ts';
+import { resultOf } from '#node/mail/receive/recipient-verification.ts';
 import { serveValue } from '#node/platform/ipc/value-socket.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import {
@@ -215,7 +215,7 @@ describe('the answer of a mail server', () => {
       '553 x',
       '550 5.2.1 x',
     ])
-      assert.equal(answerOf(reply), 'refused', reply);
+      assert.equal(resultOf(reply), 'refused', reply);
     for (const reply of [
       '451 4.7.1 Greylisted',
       '550 5.7.133 x',
@@ -228,7 +228,7 @@ describe('the answer of a mail server', () => {
       '550 5.1.8 Sender address rejected: Domain not found',
       '553 5.1.7 x',
     ])
-      assert.equal(answerOf(reply), 'unsure', reply);
-    assert.equal(answerOf('251 will forward'), 'taken');
+      assert.equal(resultOf(reply), 'unsure', reply);
+    assert.equal(resultOf('251 will forward'), 'taken');
   });
 });

@@ -1,7 +1,7 @@
 /** Who gets a bounce, and how much of the message it returns. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { dialBy } from '#node/mail/send/connections/dial.ts';
+import { createDial } from '#node/mail/send/connections/dial.ts';
 import { dropQueueCommand, runQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
@@ -27,7 +27,7 @@ beforeEach(async () => {
   });
   const noRecords = { resolveRecords: async () => [], blockLocalAddresses: true, policies: null, dns: null };
   const routes = ['inside.example', 'outside.example'].map((domain) => routeTo(hop.port, domain));
-  send = await runningSend(routes, {}, () => dialBy(noRecords));
+  send = await runningSend(routes, {}, () => createDial(noRecords));
 });
 afterEach(async () => {
   await send.stop();

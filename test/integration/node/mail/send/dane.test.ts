@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { dialBy } from '#node/mail/send/connections/dial.ts';
+import { createDial } from '#node/mail/send/connections/dial.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { secureDns } from '#node/platform/fetch/secure-dns.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -102,7 +102,7 @@ afterEach(async () => {
 
 async function sendTo(address: string, port: number, policy: StsPolicy | null = null): Promise<void> {
   const [host = '', dnsPort] = resolver.server.split(':');
-  const dial = dialBy({
+  const dial = createDial({
     resolveRecords: async () => assert.fail('asked past the resolver that validates'),
     blockLocalAddresses: false,
     policies: policy && { policyOf: async () => policy },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { routesBy } from '#node/mail/routing/mailer-table.ts';
+import { createRouter } from '#node/mail/routing/mailer-table.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
@@ -40,7 +40,7 @@ async function start(routes: Route[], more: Partial<Settings['send']> = {}): Pro
 
 describe('a row of the mailer table', () => {
   const hostOf = (rows: Partial<Route>[], address: string): string => {
-    const route = routesBy(rows.map((row) => ({ ...routeTo(25), ...row })));
+    const route = createRouter(rows.map((row) => ({ ...routeTo(25), ...row })));
     const { way } = route(address, false);
     return way.kind === 'host' ? way.host : `mx:${way.domain}`;
   };

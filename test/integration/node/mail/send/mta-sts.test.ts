@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { after, afterEach, before, describe, it } from 'node:test';
 import type { SecureContext } from 'node:tls';
 import pino from 'pino';
-import { type Dial, dialBy } from '#node/mail/send/connections/dial.ts';
+import { createDial, type Dial } from '#node/mail/send/connections/dial.ts';
 import { type StsPolicies, stsPolicies } from '#node/mail/send/tls/sts-policies.ts';
 import { isAllowedMx, parseStsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
@@ -145,7 +145,7 @@ describe('mail to a domain with a policy', () => {
         if (found) return found;
         throw Object.assign(new Error('no such record'), { code: 'ENOTFOUND' });
       };
-      const dial: Dial = dialBy({ resolveRecords, blockLocalAddresses: false, policies, dns: null });
+      const dial: Dial = createDial({ resolveRecords, blockLocalAddresses: false, policies, dns: null });
       return (spec, options) => dial({ ...spec, port: hop.port }, options);
     });
     await send.queue({ recipients: ['bob@o.example'] });

@@ -1,9 +1,9 @@
 /** What follows a deferral: the next server, no throttling for one recipient, and reports that name the right server. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
-import { dialBy } from '#node/mail/send/connections/dial.ts';
-import { asksForLess } from '#node/mail/send/destinations/throttle.ts';
-import { type Answer, answerOfReply } from '#node/mail/smtp-client/delivery-result.ts';
+import { createDial } from '#node/mail/send/connections/dial.ts';
+import { isThrottling } from '#node/mail/send/destinations/throttle.ts';
+import { type DeliveryResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
@@ -58,7 +58,7 @@ describe('a server that defers', () => {
     };
     const resolveRecords = async (name: string, type: string) => records[`${type} ${name}`] ?? [];
     send = await runningSend([{ ...routeTo(first.port), host: 'mx:*' }], {}, () =>
-      dialBy({ resolveRecords, blockLocalAddresses: false, policies: null, dns: null }),
+      createDial({ resolveRecords, blockLocalAddresses: false, policies: null, dns: null }),
     );
     await send.queue();
     await empty(send);
@@ -172,7 +172,7 @@ describe('a server that defers', () => {
 });
 
 describe('a request to slow down', () => {
-  const replies: [string, Answer['stage'], boolean][] = [
+  const replies: [string, DeliveryResult['stage'], boolean][] = [
     ['421 4.7.0 Try again later', undefined, true],
     ['450 4.7.1 Error: too much mail from 192.0.2.1', undefined, true],
     ['451 4.7.500 Server busy. Please try again later', 'rcpt', true],
@@ -187,7 +187,7 @@ describe('a request to slow down', () => {
   ];
   for (const [reply, stage, expected] of replies) {
     it(`is ${expected ? '' : 'not '}${reply}`, () => {
-      assert.equal(asksForLess({ ...answerOfReply(reply, false), ...(stage && { stage }) }), expected);
+      assert.equal(isThrottling({ ...resultOfReply(reply, false), ...(stage && { stage }) }), expected);
     });
   }
 });

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { afterEach, describe, it } from 'node:test';
-import { answerOfReply } from '#node/mail/smtp-client/delivery-result.ts';
+import { resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import { commandLimits, openSession, type SmtpSession, tlsOf } from '#node/mail/smtp-client/session.ts';
 import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
 import {
@@ -238,7 +238,7 @@ describe('a reply', () => {
   ];
   for (const [reply, toRcpt, outcome, status] of cases) {
     it(`"${reply.slice(0, 24)}" is ${outcome}, ${status}`, () => {
-      const answer = answerOfReply(reply, toRcpt);
+      const answer = resultOfReply(reply, toRcpt);
       assert.deepEqual([answer.outcome, answer.status], [outcome, status]);
       assert.doesNotMatch(answer.text, /[\r\n]/);
     });

@@ -6,9 +6,9 @@ import { connect } from 'node:net';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { Link } from '#node/mail/send/connections/connection.ts';
-import { openWebmailLink } from '#node/mail/send/connections/webmail-connection.ts';
-import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import type { Connection } from '#node/mail/send/connections/connection.ts';
+import { openWebmailConnection } from '#node/mail/send/connections/webmail-connection.ts';
+import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readDelivery } from '#node/partners/webmail/link/link-server.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
@@ -29,7 +29,7 @@ const LARGE_BYTES = 50 * 1024 * 1024;
 let server: TestServer;
 let gateway: TestCourier;
 let way: WebmailRoute;
-const links: Link[] = [];
+const links: Connection[] = [];
 
 beforeEach(async () => {
   [server, gateway] = await Promise.all([testServer(), testCourier()]);
@@ -49,10 +49,10 @@ const paired = (): Promise<void> =>
     () => JSON.stringify(gateway.state()),
   );
 
-async function link(to: WebmailRoute = way): Promise<Link> {
+async function link(to: WebmailRoute = way): Promise<Connection> {
   const socket = connect({ host: to.host, port: to.port });
-  const dialled = { socket, hostname: to.host, address: to.host, port: to.port, demand: NO_DEMAND };
-  const opened = await openWebmailLink(dialled, to, { idleTimeoutMs: 10_000 });
+  const dialled = { socket, hostname: to.host, address: to.host, port: to.port, demand: NO_REQUIREMENT };
+  const opened = await openWebmailConnection(dialled, to, { idleTimeoutMs: 10_000 });
   links.push(opened);
   return opened;
 }
@@ -70,7 +70,7 @@ function framed(told: object, sealed: Uint8Array): Buffer {
   return Buffer.concat([front, text, sealed]);
 }
 
-async function deliver(to: Link, content: Buffer | Readable, sizeBytes: number): Promise<string> {
+async function deliver(to: Connection, content: Buffer | Readable, sizeBytes: number): Promise<string> {
   const { answers } = await to.deliver(TO_MIA, content, sizeBytes);
   return `${answers[0]?.outcome} ${answers[0]?.status}`;
 }

@@ -9,7 +9,7 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { challengeAnswers } from '#node/mail/protect/requests/acme-challenges.ts';
+import { challengeHandler } from '#node/mail/protect/requests/acme-challenges.ts';
 import { acme } from '#node/pki/ca/connectors/acme.ts';
 import {
   type EnrolmentResult,
@@ -102,7 +102,7 @@ function ask(address: string, by = issuer): Promise<EnrolmentResult> {
 async function answerMail(spoolId = `mail-${sent.length}`): Promise<string | null> {
   const { from, to, subject } = sent.at(-1)!;
   const { ledger } = gateway.ports;
-  const answers = challengeAnswers({ models, seen, ledger, node: 'two', nowMs: () => nowMs });
+  const answers = challengeHandler({ models, seen, ledger, node: 'two', nowMs: () => nowMs });
   const mail = { address: to, from };
   await seen();
   assert.ok(await answers.isExpected(mail));
@@ -188,7 +188,7 @@ describe('an ACME authority', () => {
     await ask(iris);
     await seen();
     const { ledger } = gateway.ports;
-    const answers = challengeAnswers({ models, seen, ledger, node: 'two', nowMs: () => nowMs });
+    const answers = challengeHandler({ models, seen, ledger, node: 'two', nowMs: () => nowMs });
     const before = (await gateway.events()).length;
     const mail = { address: iris, from: sent.at(-1)!.from, token: 'x'.repeat(22) };
     for (const [at, problem] of ['bad signature', 'expired', 'bad signature', 'no signature'].entries())

@@ -3,7 +3,7 @@ import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
 import { type ExchangeSetup, supportRequest } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
-import { usualHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
+import { defaultHosts } from '#domain/mail/cloud-setup/usual-hosts.ts';
 import type { CloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
 import type { CloudServerRow, CloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
 import type { TestFinding } from '#node/admin/features/mail/cloud/test-message.ts';
@@ -34,12 +34,12 @@ export function demoCloud(done: (name: string, by: Actor) => void): {
     kind,
     domains,
     tenantId: TENANT,
-    ...usualHosts(kind, 'example.org')!,
+    ...defaultHosts(kind, 'example.org')!,
   });
   const google = cloudSettingsSchema.parse({
     kind: 'google-workspace',
     domains: ['school.example'],
-    ...usualHosts('google-workspace', 'school.example')!,
+    ...defaultHosts('google-workspace', 'school.example')!,
   });
   const rows = new Map<string, CloudServerRow>();
   const put = (row: CloudServerRow): void => {
@@ -116,7 +116,7 @@ export function demoCloud(done: (name: string, by: Actor) => void): {
           supportRequest: certificate ? supportRequest(setupOf(name)) : null,
         };
       },
-      usualHosts: async (request) => usualHosts(request.kind, request.domain)!,
+      usualHosts: async (request) => defaultHosts(request.kind, request.domain)!,
       script: async ({ name, what }) => ({
         fileName: `sealgate-${name}-${what}.ps1`,
         text: exchangeScript(setupOf(name)),

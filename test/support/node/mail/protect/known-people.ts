@@ -5,8 +5,8 @@
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import type {
-  FactsAnswer,
-  FactsQuestion,
+  FactsRequest,
+  FactsResponse,
   RecipientKeys,
 } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
@@ -50,7 +50,7 @@ const recipientFacts = (address: string): RecipientKeys => ({
 });
 
 /** What the gateway knows of everybody in the examples. */
-export function factsAbout({ sender, zone, recipients }: FactsQuestion): FactsAnswer {
+export function factsAbout({ sender, zone, recipients }: FactsRequest): FactsResponse {
   const ours = sender !== null && isOurs(sender) && zone === 'inside';
   return {
     position: '1',

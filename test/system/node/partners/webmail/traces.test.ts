@@ -7,8 +7,8 @@ import { connect } from 'node:net';
 import { after, before, it } from 'node:test';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
-import { openWebmailLink } from '#node/mail/send/connections/webmail-connection.ts';
-import { NO_DEMAND } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { openWebmailConnection } from '#node/mail/send/connections/webmail-connection.ts';
+import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { mailboxOf } from '#node/partners/webmail/front-end/visitor.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
@@ -79,8 +79,14 @@ async function deliver(way: WebmailRoute): Promise<void> {
     ...sealer.end(),
   ]);
   const { host, port } = way;
-  const dialled = { socket: connect({ host, port }), hostname: host, address: host, port, demand: NO_DEMAND };
-  const link = await openWebmailLink(dialled, way, { idleTimeoutMs: 10_000 });
+  const dialled = {
+    socket: connect({ host, port }),
+    hostname: host,
+    address: host,
+    port,
+    demand: NO_REQUIREMENT,
+  };
+  const link = await openWebmailConnection(dialled, way, { idleTimeoutMs: 10_000 });
   const { answers } = await link.deliver({ addresses: [MIA] } as never, content, content.length);
   link.drop();
   assert.equal(answers[0]?.outcome, 'accepted', JSON.stringify(answers));

@@ -1,7 +1,7 @@
 /** What can be taken out of a mail, and that nothing else changes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fileNameOf, fileWord } from '#domain/formats/mime/attachment.ts';
+import { fileLabel, fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { looseFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
@@ -56,7 +56,7 @@ describe('a file in a mail', () => {
       octetsOf(Buffer.from(file('a.cer. Valid signature of the sender: boss@example.org'))),
     );
     assert.ok(parsed.kind === 'continue');
-    assert.match(fileWord(parsed.mail), /^a\.cer\._Valid_signature_\S+$/);
+    assert.match(fileLabel(parsed.mail), /^a\.cer\._Valid_signature_\S+$/);
   });
 
   it('stays when a signature of it lies beside it', () => {

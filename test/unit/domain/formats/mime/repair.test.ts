@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { mendMail } from '#domain/formats/mime/repair.ts';
+import { repairMail } from '#domain/formats/mime/repair.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { bytesOf, mail, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
 
@@ -11,7 +11,7 @@ import { bytesOf, mail, parsed } from '../../../../support/domain/formats/mime/f
 function mended(text: string): string {
   let octets: Octets = octetsOf(mail(text));
   for (let turn = 0; turn < 4; turn += 1) {
-    const next = mendMail(octets, parsed(octets), () => `new${turn}`);
+    const next = repairMail(octets, parsed(octets), () => `new${turn}`);
     if (next === null) break;
     octets = octetsOf(bytesOf(next.chunks()));
   }

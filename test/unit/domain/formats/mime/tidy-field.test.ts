@@ -4,11 +4,11 @@ import { describe, it } from 'node:test';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { tidyField } from '#domain/formats/mime/tidy-field.ts';
+import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import { cpuMs } from '../../../../support/cpu-clock.ts';
 
 const field = (bytes: Uint8Array) => parseHeader(bytes, 0)!.fields[0]!;
-const tidied = (bytes: Buffer): Buffer => Buffer.from(tidyField(field(bytes)));
+const tidied = (bytes: Buffer): Buffer => Buffer.from(normaliseField(field(bytes)));
 
 describe('a raw field', () => {
   it('is ASCII afterwards, in UTF-8 as in Latin-1', () => {

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { decodeBase64, encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { decodedBody, decodedFront } from '#domain/formats/mime/transfer.ts';
+import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import {
   bytesOf,
   fixture,
@@ -144,7 +144,7 @@ describe('the front of a body', () => {
       fc.property(octets, fc.constantFrom('base64', 'binary'), (content, encoding) => {
         const header = Buffer.from(`Content-Transfer-Encoding: ${encoding}\r\n\r\n`);
         const bytes = Buffer.concat([header, bytesOf(encodings[encoding]([content]))]);
-        const pieces = [...decodedFront(octetsOf(bytes), parsed(bytes))];
+        const pieces = [...decodedPrefix(octetsOf(bytes), parsed(bytes))];
         assert.ok((pieces[0]?.length ?? 0) <= 256);
         assert.deepEqual(bytesOf(pieces), Buffer.from(content));
       }),

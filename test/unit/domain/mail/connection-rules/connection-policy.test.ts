@@ -1,13 +1,21 @@
 /** Connection rules: how they are read, which one fits, and what it says. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compileRules, type Visit } from '#domain/mail/connection-rules/compiled-rules.ts';
-import { type DoorCommand, doorDecider } from '#domain/mail/connection-rules/connection-policy.ts';
+import { type ClientConnection, compileRules } from '#domain/mail/connection-rules/compiled-rules.ts';
+import {
+  type ConnectionPolicyCommand,
+  connectionPolicyDecider,
+} from '#domain/mail/connection-rules/connection-policy.ts';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import { checksOf } from '#domain/mail/connection-rules/receive-limits.ts';
 import { peersIn } from '#node/platform/auth/peer-list.ts';
 
-const visit: Visit = { peer: '192.0.2.7', listener: 'outside', localAddress: '198.51.100.1', localPort: 25 };
+const visit: ClientConnection = {
+  peer: '192.0.2.7',
+  listener: 'outside',
+  localAddress: '198.51.100.1',
+  localPort: 25,
+};
 
 function rulesOf(input: unknown) {
   const read = readConnectionRules(input);
@@ -104,21 +112,21 @@ describe('connection rules', () => {
 });
 
 describe('the door', () => {
-  const after = (...commands: readonly DoorCommand[]) =>
+  const after = (...commands: readonly ConnectionPolicyCommand[]) =>
     commands.reduce((door, command) => {
-      const decision = doorDecider.decide(command, door);
+      const decision = connectionPolicyDecider.decide(command, door);
       assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
-      return decision.events.reduce(doorDecider.evolve, door);
-    }, doorDecider.zero);
-  const set = (name: string, version: number): DoorCommand => {
+      return decision.events.reduce(connectionPolicyDecider.evolve, door);
+    }, connectionPolicyDecider.zero);
+  const set = (name: string, version: number): ConnectionPolicyCommand => {
     return { type: 'SetConnectionRules', rules: [{ name, connect: 'refuse' }], version, at: 1 };
   };
 
   it('records a change once, and none that was made from an old state', () => {
     assert.equal(after(set('a', 0), set('a', 0)).version, 1);
-    const decision = doorDecider.decide(set('b', 0), after(set('a', 0)));
+    const decision = connectionPolicyDecider.decide(set('b', 0), after(set('a', 0)));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'list-changed' });
-    const limits: DoorCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
+    const limits: ConnectionPolicyCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
     const door = after(set('a', 0), limits, limits);
     assert.deepEqual([door.version, door.limits, door.rules.length], [1, { recipientsMax: 5 }, 1]);
   });

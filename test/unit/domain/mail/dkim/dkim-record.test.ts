@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { dkimRecord, judgeRecord, zoneText } from '#domain/mail/dkim/dkim-record.ts';
+import { checkRecord, dkimRecord, zoneText } from '#domain/mail/dkim/dkim-record.ts';
 
 const der = (key: { export(options: { format: 'der'; type: 'spki' }): Buffer }): string =>
   toBase64Url(key.export({ format: 'der', type: 'spki' }));
@@ -36,7 +36,7 @@ describe('the record of a DKIM key', () => {
 
   it('is known again, however somebody has written it', () => {
     const record = dkimRecord(rsa);
-    const found = (...texts: string[]): string => judgeRecord(texts, rsa);
+    const found = (...texts: string[]): string => checkRecord(texts, rsa);
     assert.equal(found(record), 'ours');
     assert.equal(found(record.replaceAll('; ', ';').replace('k=rsa;', ''), 'v=spf1 -all'), 'ours');
     assert.equal(found(`${record.slice(0, 100)} ${record.slice(100)};`), 'ours');

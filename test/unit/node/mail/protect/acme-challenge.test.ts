@@ -6,7 +6,7 @@ import type { OpenedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { answerChallenge } from '#node/mail/protect/pipeline/plan/acme-challenge.ts';
 
 it('a header is looked at once, not for each of a thousand recipients', async () => {
@@ -29,7 +29,7 @@ it('a header is looked at once, not for each of a thousand recipients', async ()
     versions: new Map(recipients.map((recipient) => [recipient, version])),
   } as unknown as OpenedMail;
   const plans = recipients.map((recipient) => ({ recipient }) as unknown as RecipientPlan);
-  const { notices } = await answerChallenge(mail, plans, {} as LinePorts);
+  const { notices } = await answerChallenge(mail, plans, {} as PipelinePorts);
   assert.deepEqual(notices, []);
   assert.ok(looks < 10, `${looks} times`);
 });

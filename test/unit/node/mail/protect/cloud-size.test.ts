@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import type { Protector } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
-import { withinClouds } from '#node/mail/protect/pipeline/protect/protect.ts';
+import { withCloudSizeLimit } from '#node/mail/protect/pipeline/protect/protect.ts';
 
 const MEGABYTE = 1024 * 1024;
 const done = { pieces: [], sevenBit: true };
@@ -16,10 +16,10 @@ const group = {
 } as unknown as CopyGroup;
 
 it('a mail by way of a cloud may have a third less than the cloud takes', async () => {
-  const bounded = withinClouds(protector, { in: {}, out: 'contoso' });
+  const bounded = withCloudSizeLimit(protector, { in: {}, out: 'contoso' });
   assert.equal(await bounded(mailOf(80), group, []), done);
   const refused = await bounded(mailOf(83), group, []);
   assert.equal('failure' in refused && refused.failure, 'message-too-large');
-  const direct = withinClouds(protector, { in: { 'alice@contoso.example': 'contoso' }, out: null });
+  const direct = withCloudSizeLimit(protector, { in: { 'alice@contoso.example': 'contoso' }, out: null });
   assert.equal(await direct(mailOf(83), group, []), done);
 });

@@ -7,9 +7,9 @@ import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
-import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { relayMail } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
+import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { enqueueMail } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
@@ -30,7 +30,7 @@ function gateway() {
   mkdirSync(dirname(layout.spoolPublicKey), { recursive: true });
   writeFileSync(layout.spoolPublicKey, newBoxKey().publicKey);
   const settings = { layout, node: 'gateway-1', hostname: 'gw.example' };
-  const ports = { settings, queue: writer, left: new Set<string>() } as unknown as LinePorts;
+  const ports = { settings, queue: writer, left: new Set<string>() } as unknown as PipelinePorts;
   return { folder, ports };
 }
 
@@ -89,7 +89,7 @@ describe('a copy beside the mail', () => {
       recipients: one.recipients.map((r) => ({ ...r, notify: ['SUCCESS', 'FAILURE'] as const })),
       ...(i === 1 && { beside: true as const }),
     }));
-    await relayMail({ ...whole, outgoing }, false, { ...ports, queue } as unknown as LinePorts);
+    await enqueueMail({ ...whole, outgoing }, false, { ...ports, queue } as unknown as PipelinePorts);
     const asked = headers.map(({ kind, envelope }) => [kind, envelope.recipients[0]?.notify]);
     assert.deepEqual(asked, [
       ['mail', ['SUCCESS', 'FAILURE']],
@@ -113,7 +113,7 @@ describe('recipients who share a queue entry', () => {
       reasons: [],
       end: {},
     }));
-    const { recipients } = await relayMail(
+    const { recipients } = await enqueueMail(
       { ...whole, outgoing: [shared], plans } as unknown as ProtectedMail,
       false,
       gateway().ports,
@@ -130,7 +130,7 @@ describe('a mail that is held for some', () => {
     const { folder, ports } = gateway();
     mkdirSync(dirname(folder.layout.spoolHold), { recursive: true });
     writeFileSync(folder.layout.spoolHold, 'in the way');
-    await assert.rejects(relayMail(mail({ leave: ['b'], hold: [['c', 'x']] }), false, ports));
+    await assert.rejects(enqueueMail(mail({ leave: ['b'], hold: [['c', 'x']] }), false, ports));
     assert.deepEqual(folder.queued(), []);
   });
 
@@ -141,7 +141,7 @@ describe('a mail that is held for some', () => {
       ['c', 'no key'],
       ['d', 'by rule'],
     ];
-    for (let run = 0; run < 2; run++) await relayMail(mail({ hold }), false, ports);
+    for (let run = 0; run < 2; run++) await enqueueMail(mail({ hold }), false, ports);
     const { spoolHold } = folder.layout;
     const files = readdirSync(spoolHold).filter((name) => name.endsWith('.sgf'));
     const recipients = files.map((name) => {
@@ -158,7 +158,7 @@ describe('a mail that is tried again', () => {
     const { folder, ports } = gateway();
     const { spoolHold } = folder.layout;
     const holds = (): number => readdirSync(spoolHold).filter((name) => name.endsWith('.sgf')).length;
-    await relayMail(mail({ hold: [['z', 'of an earlier part']] }), false, ports);
+    await enqueueMail(mail({ hold: [['z', 'of an earlier part']] }), false, ports);
     const full = { write: () => Promise.reject(new Error('the queue is full')) };
     const first = mail({
       leave: ['b'],
@@ -167,9 +167,9 @@ describe('a mail that is tried again', () => {
         ['d', 'by rule'],
       ],
     });
-    await assert.rejects(relayMail(first, false, { ...ports, queue: full } as unknown as LinePorts));
+    await assert.rejects(enqueueMail(first, false, { ...ports, queue: full } as unknown as PipelinePorts));
     assert.equal(holds(), 3);
-    await relayMail(mail({ leave: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
+    await enqueueMail(mail({ leave: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
     assert.equal(holds(), 2);
     assert.equal(folder.queued().length, 2);
   });
@@ -178,10 +178,10 @@ describe('a mail that is tried again', () => {
 describe('a mail that goes back', () => {
   it('for more recipients in its second run is told of all of them', async () => {
     const { folder, ports } = gateway();
-    await relayMail(mail({ back: ['b'] }), false, ports);
-    await relayMail(mail({ back: ['b'] }), false, ports);
+    await enqueueMail(mail({ back: ['b'] }), false, ports);
+    await enqueueMail(mail({ back: ['b'] }), false, ports);
     assert.equal(folder.queued().length, 1);
-    await relayMail(mail({ back: ['b', 'c'] }), false, ports);
+    await enqueueMail(mail({ back: ['b', 'c'] }), false, ports);
     assert.equal(folder.queued().length, 2);
   });
 });
@@ -199,14 +199,14 @@ describe('a mail whose files go by webmail', () => {
       ],
     };
   };
-  const run = async (left: (copies: readonly QueueCopy[]) => string[]): Promise<readonly LeavingCopy[]> => {
+  const run = async (left: (copies: readonly QueueCopy[]) => string[]): Promise<readonly OutgoingCopy[]> => {
     const { ports } = gateway();
-    const written: LeavingCopy[] = [];
-    const queue = { write: async (copies: readonly LeavingCopy[]) => void written.push(...copies) };
-    await relayMail(split(), false, { ...ports, queue });
+    const written: OutgoingCopy[] = [];
+    const queue = { write: async (copies: readonly OutgoingCopy[]) => void written.push(...copies) };
+    await enqueueMail(split(), false, { ...ports, queue });
     const again = new Set(left(written));
     written.length = 0;
-    await relayMail(split(), true, { ...ports, queue, left: again });
+    await enqueueMail(split(), true, { ...ports, queue, left: again });
     return written;
   };
 

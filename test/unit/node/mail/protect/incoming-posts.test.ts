@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { pino } from 'pino';
-import { type PostPorts, takePosts } from '#node/mail/protect/webmail/incoming-posts.ts';
+import { type PostPorts, startPostImport } from '#node/mail/protect/webmail/incoming-posts.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
@@ -28,7 +28,7 @@ it('mails codes to sign in with while the log takes no changes', async () => {
   const asked: string[] = [];
   let isAway = true;
   const key = boxPrivateKey(privateKey);
-  const stop = takePosts({
+  const stop = startPostImport({
     ...{ layout: { webmailPosts: folder }, log: pino({ level: 'silent' }) },
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
     models: { webmail: { accountNamed: () => ({}) } },
@@ -60,7 +60,7 @@ it('puts aside only what itself is wrong', async () => {
   mkdirSync(join(folder, nameOf('1'))); // Reading it fails as on a bad disk.
   writeFileSync(join(folder, nameOf('2')), 'no sealed file');
   const log = pino({ level: 'silent' });
-  const stop = takePosts({ layout: { webmailPosts: folder }, log } as unknown as PostPorts);
+  const stop = startPostImport({ layout: { webmailPosts: folder }, log } as unknown as PostPorts);
   const found = (): string[] => readdirSync(folder).sort();
   await until(
     () => found().some((name) => name.endsWith('.refused')),

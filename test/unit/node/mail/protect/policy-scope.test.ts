@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { plainClaim } from '#domain/mail/author.ts';
 import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { knownRuleBooks } from '#node/mail/protect/pipeline/classify/rule-set-cache.ts';
-import type { Ask, FactsQuestion } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { type Ruling, rulingOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { ruleSetCache } from '#node/mail/protect/pipeline/classify/rule-set-cache.ts';
+import type { Ask, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { type PolicyScope, policyScopeOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type Happening, recorded } from '../../../../support/projections/history.ts';
 
@@ -35,7 +35,7 @@ const HISTORY: Happening[] = [
 const COMMON = '1';
 const TOWN = '2';
 
-function rulingFor(question: Partial<FactsQuestion>, boundTo: string | null = null): Ruling {
+function rulingFor(question: Partial<FactsRequest>, boundTo: string | null = null): PolicyScope {
   const models = new ReadModels();
   for (const event of recorded(...HISTORY)) models.apply(event);
   const base = {
@@ -45,7 +45,7 @@ function rulingFor(question: Partial<FactsQuestion>, boundTo: string | null = nu
     receivedAtMs: 1,
     ruleBooks: [],
   } as const;
-  return rulingOf(models, { ...base, recipients: [], ...question }, boundTo);
+  return policyScopeOf(models, { ...base, recipients: [], ...question }, boundTo);
 }
 
 describe('the owners of mail domains', () => {
@@ -54,12 +54,12 @@ describe('the owners of mail domains', () => {
     const events = recorded(...HISTORY, ...domain('library.example', 'town'));
     for (const event of events.slice(0, HISTORY.length)) models.apply(event);
     const sent: number[] = [];
-    const answer = async (_: 'facts', question: FactsQuestion): Promise<object> => {
-      const { ruleBook, newRuleBooks, owners } = rulingOf(models, question, null);
+    const answer = async (_: 'facts', question: FactsRequest): Promise<object> => {
+      const { ruleBook, newRuleBooks, owners } = policyScopeOf(models, question, null);
       sent.push(Object.keys(owners.domainOwners).length);
       return { ruleBook, newRuleBooks, ...owners, recipients: [] };
     };
-    const askFacts = knownRuleBooks(answer as Ask);
+    const askFacts = ruleSetCache(answer as Ask);
     const mail = {
       sender: null,
       claim: plainClaim(null),
@@ -108,7 +108,7 @@ describe('the rule book that decides', () => {
     );
   });
   it('is found by whatever a mail from inside says of itself', () => {
-    const of = (question: Partial<FactsQuestion>): string => rulingFor(question).ruleBook.organisation;
+    const of = (question: Partial<FactsRequest>): string => rulingFor(question).ruleBook.organisation;
     assert.equal(of({ sender: 'invoice-17@bounces.town.example' }), 'town');
     assert.equal(of({ claim: plainClaim('postmaster@town.example') }), 'town');
     assert.equal(of({ sender: 'x@partner.example' }), 'first');

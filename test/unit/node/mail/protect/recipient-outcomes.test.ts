@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { OutgoingMail } from '#domain/mail/stages.ts';
-import { fatesIn } from '#node/mail/protect/pipeline/contracts/report.ts';
+import { recipientResults } from '#node/mail/protect/pipeline/contracts/report.ts';
 
 describe('the fate of a recipient', () => {
   it('is the first hold or return, and each copy once, in order', () => {
@@ -10,7 +10,7 @@ describe('the fate of a recipient', () => {
     const outgoing = copies.map((plannedFor, index) => ({ index, plannedFor }) as unknown as OutgoingMail);
     const held = ['first', 'second'].map((reason) => ({ recipient: { address: 'c' }, reason, waitsFor: [] }));
     const returned = [{ recipient: { address: 'b' }, failure: 'recipient-key-missing', text: '' } as const];
-    const fates = ['a', 'b', 'c'].map(fatesIn({ outgoing, held, returned }));
+    const fates = ['a', 'b', 'c'].map(recipientResults({ outgoing, held, returned }));
     assert.deepEqual(
       fates.map((fate) => [fate.copies.map(({ index }) => index), fate.held?.reason, fate.returned?.failure]),
       [

@@ -7,8 +7,8 @@ import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
 import { SUBJECT_TAGS } from '#domain/mail/subject-tags.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import type { LinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { stampVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 
 async function stamped(
   zone: 'inside' | 'outside',
@@ -22,11 +22,11 @@ async function stamped(
   const version = { octets, entity: parsed.mail, verdict: NO_PROTECTION, opened: false };
   const group = { version, copy: { untouched, verify: null, headerEdits: [] } } as unknown as CopyGroup;
   const mail = { facts: { zone, commands: new Set() } } as unknown as PlannedMail;
-  const made = await stampVersion(
+  const made = await rewriteVersion(
     group,
     mail,
     { commands: new Set(['secure']), language: 'en', files: [], autocrypt: null, detachKeys: false, toOurs },
-    {} as LinePorts,
+    {} as PipelinePorts,
   );
   return Buffer.concat([...made.octets.chunks()]).toString();
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { spoolBoxes } from '#node/mail/protect/pipeline/spool-key-cache.ts';
+import { spoolKeyCache } from '#node/mail/protect/pipeline/spool-key-cache.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { FIRST_SERIES, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
 import {
@@ -20,7 +20,7 @@ const privateKey = boxPrivateKey(pair.privateKey);
 
 function asked(keptMs?: number) {
   let questions = 0;
-  const open = spoolBoxes(
+  const open = spoolKeyCache(
     {
       async sealedKeySecret({ box }) {
         questions += 1;
@@ -54,7 +54,7 @@ describe('keys of spooled mails', () => {
   });
 
   it('of a damaged mail does not count for those that were sealed with it', async () => {
-    const open = spoolBoxes({
+    const open = spoolKeyCache({
       async sealedKeySecret({ box }) {
         try {
           openWithPrivateKey(privateKey, box);

@@ -1,15 +1,15 @@
 /** A letter for a mailbox that another gateway has brought there before it was lost: its reader is told of it, once. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { LeavingCopy } from '#node/mail/dkim/outgoing-copy.ts';
-import { stillToLeave } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
+import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import { unsentCopies } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 
-const copy = (queueId: string, followedBy?: LeavingCopy[]): LeavingCopy =>
-  ({ header: { queueId }, pieces: [], ...(followedBy && { followedBy }) }) as unknown as LeavingCopy;
+const copy = (queueId: string, followedBy?: OutgoingCopy[]): OutgoingCopy =>
+  ({ header: { queueId }, pieces: [], ...(followedBy && { followedBy }) }) as unknown as OutgoingCopy;
 const told = copy('told');
 const copies = [copy('one', [told]), copy('two', [told]), copy('notice')];
 const idsOf = (...left: string[]): string[] =>
-  stillToLeave(copies, new Set(left)).map(
+  unsentCopies(copies, new Set(left)).map(
     ({ header, followedBy = [] }) => header.queueId + followedBy.map((next) => `+${next.header.queueId}`),
   );
 

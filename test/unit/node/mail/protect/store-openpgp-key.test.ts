@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import pino from 'pino';
 import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
-import { openPgpKeyKeeper } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
+import { openPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
 import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -48,7 +48,7 @@ function keptOfAll(keys: readonly SentKey[], ...history: Happening[]): string[] 
   const log = pino({ level: 'silent' });
   const keeping = new Map<string, Promise<void>>();
   const ports = { models, outbox: { record }, keeping, node: 'n', log, nowMs: () => 3000 };
-  const keep = openPgpKeyKeeper(ports);
+  const keep = openPgpKeyImporter(ports);
   for (const key of keys) keep(key);
   return kept;
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ask } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { announce } from '#node/mail/protect/pipeline/decrypt/report-signer.ts';
-import { judgedSigner } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
+import { validateSigner } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
 import type { SignerResult } from '#node/pki/validation/port.ts';
 
 const IDENTITY = { name: 'Bob', addresses: [], fingerprint: 'ab', issuer: 'CA', claimedAtMs: null };
@@ -26,7 +26,7 @@ test('a verdict counts for the position of the log that it was made at', async (
     { problem: 'revoked', identity: IDENTITY },
   ]);
   const verdict = async (position: string | null) =>
-    (await judgedSigner(ask, question('one'), position)).problem;
+    (await validateSigner(ask, question('one'), position)).problem;
   assert.equal(await verdict('17'), null);
   assert.equal(await verdict('17'), null);
   assert.equal(count(), 1);
@@ -38,12 +38,12 @@ test('a verdict counts for the position of the log that it was made at', async (
 
 test('another certificate, other material and another time are other questions', async () => {
   const { ask, count } = counting([{ problem: null, identity: IDENTITY }]);
-  await judgedSigner(ask, question('two'), '20');
-  await judgedSigner(ask, question('three'), '20');
-  await judgedSigner(ask, { ...question('two'), others: [] }, '20');
+  await validateSigner(ask, question('two'), '20');
+  await validateSigner(ask, question('three'), '20');
+  await validateSigner(ask, { ...question('two'), others: [] }, '20');
   // The same octets, cut at another place.
-  await judgedSigner(ask, { ...question('twois'), others: [Buffer.from('suer')] }, '20');
-  await judgedSigner(ask, question('two', 3_600_000), '20');
+  await validateSigner(ask, { ...question('twois'), others: [Buffer.from('suer')] }, '20');
+  await validateSigner(ask, question('two', 3_600_000), '20');
   assert.equal(count(), 5);
 });
 

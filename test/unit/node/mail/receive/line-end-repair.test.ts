@@ -4,7 +4,12 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { BodyReader } from '#node/mail/receive/body-reader.ts';
 import { LineEndRepair, type RepairScope } from '#node/mail/receive/line-end-repair.ts';
-import { chunkTaker, dataTaker, endChunks, type MessageSink } from '#node/mail/receive/message-readers.ts';
+import {
+  chunkConsumer,
+  dataConsumer,
+  endChunks,
+  type MessageSink,
+} from '#node/mail/receive/message-readers.ts';
 
 /** Returns null if the message is rejected. */
 function repaired(
@@ -26,7 +31,8 @@ function repaired(
   };
   const lines = { reader: new BodyReader(by === 'DATA'), repair: new LineEndRepair(scope) };
   const ended = async (): Promise<void> => {};
-  const taker = by === 'DATA' ? dataTaker(sink, lines, ended) : chunkTaker(sink, lines, text.length, ended);
+  const taker =
+    by === 'DATA' ? dataConsumer(sink, lines, ended) : chunkConsumer(sink, lines, text.length, ended);
   for (let at = 0; at < text.length; at += size) void taker.take(Buffer.from(text.slice(at, at + size)));
   if (by === 'BDAT') endChunks(sink, lines);
   return isRejected ? null : Buffer.concat(pieces).toString();

@@ -2,31 +2,31 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Destination } from '#node/mail/send/destinations/destination.ts';
-import { dueMails } from '#node/mail/send/due-messages.ts';
-import type { WaitingMail } from '#node/mail/send/queue/state-journal.ts';
+import { dueMessages } from '#node/mail/send/due-messages.ts';
+import type { DeferredMessage } from '#node/mail/send/queue/state-journal.ts';
 
 const NOW = 1_800_000_000_000;
 const HOUR = 3_600_000;
 const TICK = 250;
 
-class Waiting extends Map<string, WaitingMail> {
+class Waiting extends Map<string, DeferredMessage> {
   looks = 0;
-  override get(queueId: string): WaitingMail | undefined {
+  override get(queueId: string): DeferredMessage | undefined {
     this.looks += 1;
     return super.get(queueId);
   }
 }
 
-const mailOf = (given: Partial<WaitingMail>): WaitingMail => ({
+const mailOf = (given: Partial<DeferredMessage>): DeferredMessage => ({
   ...{ line: '', nextAtMs: NOW, held: false, heldUntilMs: Number.POSITIVE_INFINITY },
   ...{ unreachable: null, lookAtMs: NOW + 100 * HOUR, asksFor: [], isCancelled: false, ...given },
 });
 
-function queueOf(mails: Record<string, Partial<WaitingMail>>) {
+function queueOf(mails: Record<string, Partial<DeferredMessage>>) {
   const waiting = new Waiting(Object.entries(mails).map(([id, given]) => [id, mailOf(given)]));
   const place = { spec: { key: 'there' }, suspendedUntilMs: 0, isFull: false };
   const destinations = { known: () => place as Destination };
-  const calendar = dueMails({ journal: { waiting }, destinations, longestWaitMs: HOUR });
+  const calendar = dueMessages({ journal: { waiting }, destinations, longestWaitMs: HOUR });
   const due = (afterMs: number): string[] => [...calendar.due(NOW + afterMs)];
   /** How many mails the ticks of ten seconds look at. */
   const looksFrom = (afterMs: number): number => {
@@ -37,7 +37,7 @@ function queueOf(mails: Record<string, Partial<WaitingMail>>) {
   return { waiting, place, calendar, due, looksFrom };
 }
 
-const many = (given: Partial<WaitingMail>) =>
+const many = (given: Partial<DeferredMessage>) =>
   Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`m${n}`, given]));
 
 describe('a waiting mail', () => {

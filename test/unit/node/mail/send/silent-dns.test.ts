@@ -1,7 +1,7 @@
 /** Look-ups that take their time, and the limits that hold for all domains of a provider. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { routesBy } from '#node/mail/routing/mailer-table.ts';
+import { createRouter } from '#node/mail/routing/mailer-table.ts';
 import { providersBy } from '#node/mail/send/destinations/throttle.ts';
 import { hostAddresses } from '#node/mail/smtp-client/dial-host.ts';
 
@@ -29,7 +29,7 @@ describe('a provider', () => {
     ];
     const rows = [{ mx: ['*.google.com'], mailsPerMinute: 60, connectionsMax: 3 }];
     const providerOf = providersBy(rows, 20, resolve, () => 1_000_000);
-    const route = routesBy([]);
+    const route = createRouter([]);
     const [one, two, own] = await Promise.all(
       ['a@one.example', 'a@two.example', 'a@own.example'].map((address) => providerOf(route(address, false))),
     );

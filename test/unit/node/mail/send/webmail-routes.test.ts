@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
-import { asTaken, newRound } from '#node/mail/send/attempts/attempt.ts';
-import { isFollowed } from '#node/mail/send/attempts/follow-up.ts';
-import { openWebmailWays, waitsForWebmail } from '#node/mail/send/webmail-routes.ts';
-import { answerOfReply } from '#node/mail/smtp-client/delivery-result.ts';
+import { asRedundantCopy, newAttempt } from '#node/mail/send/attempts/attempt.ts';
+import { queueFollowUps } from '#node/mail/send/attempts/follow-up.ts';
+import { openWebmailRoutes, waitsForWebmail } from '#node/mail/send/webmail-routes.ts';
+import { resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import type { FollowingMail, QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { WebmailFile } from '#node/storage/queue/webmail-state.ts';
@@ -38,7 +38,11 @@ describe('the way of a mail for a mailbox', () => {
     const file: WebmailFile = { v: 1, servers, settings: {} };
     if (names) writeFileSync(path, Buffer.concat(new Sealer(publicKey).whole(file, [])));
     const key = boxPrivateKey(privateKey);
-    const ways = await openWebmailWays(path, async (box) => openWithPrivateKey(key, box), processLog('test'));
+    const ways = await openWebmailRoutes(
+      path,
+      async (box) => openWithPrivateKey(key, box),
+      processLog('test'),
+    );
     ways.stop();
     return ways.before(others)('mia@client.example', false, false, headerFor(server));
   }
@@ -66,8 +70,8 @@ describe('what follows a mail for a mailbox', () => {
       ...{ news: { tell() {} }, now: () => END_MS, log: processLog('test') },
     };
     const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
-    const round = newRound({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
-    assert.ok(await isFollowed(ports, round, [answerOfReply('250 2.0.0 in the mailbox', false)]));
+    const round = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
+    assert.ok(await queueFollowUps(ports, round, [resultOfReply('250 2.0.0 in the mailbox', false)]));
     assert.deepEqual(
       queued.map(({ queueId, createdAtMs }) => [queueId, createdAtMs]),
       [['word', END_MS]],
@@ -77,12 +81,12 @@ describe('what follows a mail for a mailbox', () => {
 
 describe('the delay of a mail for a mailbox', () => {
   it('is told to its sender as long as no server has it', () => {
-    assert.equal(asTaken(headerFor('one'), null, () => false).kind, 'mail');
+    assert.equal(asRedundantCopy(headerFor('one'), null, () => false).kind, 'mail');
   });
 
   it('is for operators once another server has it, also after a restart, until the mail is of no use', () => {
-    const taken = asTaken(headerFor('one'), null, (id) => id === 'mail.two');
+    const taken = asRedundantCopy(headerFor('one'), null, (id) => id === 'mail.two');
     assert.deepEqual([taken.kind, taken.expiresAtMs], ['copy', END_MS]);
-    assert.equal(asTaken(headerFor('one'), { expiresAtMs: END_MS }, () => false).kind, 'copy');
+    assert.equal(asRedundantCopy(headerFor('one'), { expiresAtMs: END_MS }, () => false).kind, 'copy');
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { logIn } from '#node/mail/smtp-client/session.ts';
-import { SessionFault } from '#node/mail/smtp-client/session-error.ts';
+import { SessionError } from '#node/mail/smtp-client/session-error.ts';
 
 const credentials = { user: 'tim', password: 'tanstaaftanstaaf' };
 
@@ -35,7 +35,7 @@ describe('signing in at a next server', () => {
   it('that is refused says why', async () => {
     for (const offered of ['PLAIN', 'LOGIN', 'CRAM-MD5']) {
       await assert.rejects(linesFor(offered, ['535 5.7.8 no']), (error: unknown) => {
-        return error instanceof SessionFault && error.reply === '535 5.7.8 no';
+        return error instanceof SessionError && error.reply === '535 5.7.8 no';
       });
     }
   });

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
-import { openMail } from '#node/mail/send/queue/queued-message.ts';
+import { openQueuedMessage } from '#node/mail/send/queue/queued-message.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { queueFileOf, queueIdOf, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -22,7 +22,7 @@ afterEach(async () => {
 
 async function contentOf(queueId: string): Promise<string> {
   const path = join(folder.layout.queueReady, queueFileOf(queueId));
-  const mail = await openMail(path, openQueueKey(folder.layout));
+  const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
   const content = mail.content();
   assert.ok(Buffer.isBuffer(content));
   return content.toString();
@@ -38,7 +38,7 @@ describe('a mail in the queue', () => {
     }
     const stranger = sendFolder();
     const path = join(folder.layout.queueReady, queueFileOf(queueId));
-    await assert.rejects(openMail(path, openQueueKey(stranger.layout)));
+    await assert.rejects(openQueuedMessage(path, openQueueKey(stranger.layout)));
     stranger.remove();
   });
 
@@ -67,7 +67,7 @@ describe('a mail in the queue', () => {
     const pieces = Array.from({ length: 400 }, (_, i) => Buffer.alloc(9000 + i, i));
     await folder.writer.write([{ header, pieces }]);
     const path = join(folder.layout.queueReady, queueFileOf(header.queueId));
-    const mail = await openMail(path, openQueueKey(folder.layout));
+    const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
     const got: Buffer[] = [];
     for await (const piece of mail.content() as AsyncIterable<Buffer>) got.push(piece);
     mail.close();

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
-import { tellPolicyUntil } from '#node/mail/protect/receive-config/policy-lease.ts';
+import { servePolicyLease } from '#node/mail/protect/receive-config/policy-lease.ts';
 import { readValue } from '#node/platform/ipc/value-socket.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { until } from '../../../../../support/gateway/until.ts';
@@ -37,7 +37,7 @@ async function toldFor(status: LogStatus, position: bigint): Promise<boolean> {
     asked += 1;
     return status;
   };
-  const stop = await tellPolicyUntil(layout, { position }, ask, async () => {}, processLog('test'));
+  const stop = await servePolicyLease(layout, { position }, ask, async () => {}, processLog('test'));
   await until(
     () => asked > 1,
     20_000,

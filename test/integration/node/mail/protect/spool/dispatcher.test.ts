@@ -8,7 +8,7 @@ import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { SpooledJob } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { type Dispatcher, dispatcher } from '#node/mail/protect/spool/dispatcher.ts';
-import { openUnderWay } from '#node/mail/protect/spool/in-flight.ts';
+import { openInFlight } from '#node/mail/protect/spool/in-flight.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 
@@ -226,18 +226,18 @@ describe('what was under way at an unclean end', () => {
   const path = join(marks, 'running');
 
   it('is suspected, and nothing else', () => {
-    const first = openUnderWay(path);
+    const first = openInFlight(path);
     assert.deepEqual([...first.suspects], []);
     const leave = first.begin('a');
     first.begin('b');
     leave();
     first.begin('c');
-    assert.deepEqual([...openUnderWay(path).suspects].sort(), ['b', 'c']);
+    assert.deepEqual([...openInFlight(path).suspects].sort(), ['b', 'c']);
   });
 
   it('keeps no mail from beginning on a full disk', () => {
     const full = join(marks, 'full');
-    const run = openUnderWay(full);
+    const run = openInFlight(full);
     const write = mock.method(fs, 'writeSync', () => assert.fail('ENOSPC'));
     syncBuiltinESMExports();
     try {
@@ -250,9 +250,9 @@ describe('what was under way at an unclean end', () => {
   });
 
   it('is nothing after a clean one', () => {
-    const run = openUnderWay(path);
+    const run = openInFlight(path);
     run.begin('d');
     run.close();
-    assert.deepEqual([...openUnderWay(path).suspects], []);
+    assert.deepEqual([...openInFlight(path).suspects], []);
   });
 });

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import pino from 'pino';
-import { ownMails } from '#node/mail/protect/notices/system-mail.ts';
+import { systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
 import { reportUris, sendTlsReports } from '#node/mail/protect/tls-reports/send-reports.ts';
-import { dialBy } from '#node/mail/send/connections/dial.ts';
+import { createDial } from '#node/mail/send/connections/dial.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -34,7 +34,7 @@ const policy: StsPolicy = { mode: 'enforce', maxAgeS: 86_400, mx: ['mx.o.example
 
 async function start(script: HopScript): Promise<void> {
   hop = await nextHop(script);
-  const dial = dialBy({
+  const dial = createDial({
     resolveRecords: async (name, type) => {
       if (type === 'MX') return [{ exchange: `mx.${name}`, priority: 1 }];
       if (type === 'A') return [HERE];
@@ -73,7 +73,7 @@ async function reportTo(rua: string, takesPosts = true): Promise<void> {
         : { kind: 'failed', detail: '503' };
     },
   };
-  const write = ownMails({ layout: send.layout, hostname: settings.hostname, nowMs });
+  const write = systemMailWriter({ layout: send.layout, hostname: settings.hostname, nowMs });
   const ports = { settings, layout: send.layout, fetch, write, nowMs, log: pino({ level: 'silent' }) };
   await sendTlsReports(ports);
   await sendTlsReports(ports); // It is sent once.

@@ -1,8 +1,8 @@
 /** Every address here is the one at which a server of the test listens, so a guard that fails reaches nobody else. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
-import { routesBy } from '#node/mail/routing/mailer-table.ts';
-import { type Dial, dialBy } from '#node/mail/send/connections/dial.ts';
+import { createRouter } from '#node/mail/routing/mailer-table.ts';
+import { createDial, type Dial } from '#node/mail/send/connections/dial.ts';
 import type { OwnHost } from '#node/mail/send/connections/mx-records.ts';
 import { DialError, type Source } from '#node/mail/smtp-client/dial-host.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
@@ -31,7 +31,7 @@ function dns(records: Records): (domain: string, type: string) => Promise<unknow
   };
 }
 
-const route = routesBy([]);
+const route = createRouter([]);
 const HERE = '127.0.0.1';
 
 interface Wanted {
@@ -45,7 +45,7 @@ interface Wanted {
 async function dialTo(domain: string, records: Records, port: number, wanted: Wanted = {}) {
   const { blockLocalAddresses = false, avoid = [], policy, own, source } = wanted;
   const policies = policy ? { policyOf: async () => policy } : null;
-  const dial: Dial = dialBy(
+  const dial: Dial = createDial(
     { resolveRecords: dns(records), blockLocalAddresses, policies, dns: null, own },
     source,
   );
@@ -173,8 +173,11 @@ describe('the source of connections', () => {
     const hop = await ownHop();
     const source = { bindAddress: '127.0.0.7' };
     await dialTo('o.example', { 'A o.example': [HERE] }, hop.port, { source });
-    const spec = routesBy([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])('x@o.example', false);
-    const dial = dialBy(
+    const spec = createRouter([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])(
+      'x@o.example',
+      false,
+    );
+    const dial = createDial(
       { resolveRecords: dns({}), blockLocalAddresses: true, policies: null, dns: null },
       source,
     );
@@ -229,8 +232,16 @@ describe('a route', () => {
   it('whose host does not answer leaves the mail waiting', async () => {
     const hop = await nextHop();
     await hop.close();
-    const spec = routesBy([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])('x@o.example', false);
-    const dial = dialBy({ resolveRecords: dns({}), blockLocalAddresses: true, policies: null, dns: null });
+    const spec = createRouter([{ domain: '*', host: HERE, port: hop.port, tls: 'none' }])(
+      'x@o.example',
+      false,
+    );
+    const dial = createDial({
+      resolveRecords: dns({}),
+      blockLocalAddresses: true,
+      policies: null,
+      dns: null,
+    });
     const error = await dial(spec, { connectTimeoutMs: 3000, avoid: [] }).catch((e: unknown) => e);
     assert.ok(error instanceof DialError);
     assert.deepEqual([error.answer.outcome, error.answer.status], ['later', '4.4.1']);

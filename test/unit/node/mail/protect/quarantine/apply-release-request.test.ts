@@ -8,7 +8,7 @@ import { octetsOf } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { queueHeader } from '#node/mail/protect/pipeline/enqueue/queue-header.ts';
-import { writeWish } from '#node/mail/protect/quarantine/release-watcher.ts';
+import { applyReleaseRequest } from '#node/mail/protect/quarantine/release-watcher.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { heldMails, sealedOf } from '#node/storage/spool/hold-folder.ts';
 import {
@@ -44,12 +44,12 @@ it('returns a mail, and processes it after all when somebody wants that', async 
     file.close();
     return file.header;
   };
-  await writeWish(layout, keys, holdId, { pastRule: null, sendBack: { text: 'no' } });
+  await applyReleaseRequest(layout, keys, holdId, { pastRule: null, sendBack: { text: 'no' } });
   assert.deepEqual((await now()).sendBack, { text: 'no' });
-  await writeWish(layout, keys, holdId, { pastRule: null });
+  await applyReleaseRequest(layout, keys, holdId, { pastRule: null });
   assert.equal((await now()).sendBack, undefined);
   const beforeMs = Date.now();
-  await writeWish(layout, keys, holdId, { pastRule: 'Boss' });
+  await applyReleaseRequest(layout, keys, holdId, { pastRule: 'Boss' });
   const queued = queueHeader(
     { header: await now(), domainOwners: {} },
     'id',

@@ -4,15 +4,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { lineStateTeller, readLineState } from '#node/mail/protect/spool/pipeline-state.ts';
+import { pipelineStateWriter, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 
 describe('mails that wait in the line', () => {
   it('are counted once each, by their last reason', (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-line-state-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const layout = { lineState: join(folder, 'state.json') };
-    const { mail } = lineStateTeller(layout);
-    const waits = () => readLineState(layout).waits.map(({ reason, mails }) => `${mails} ${reason}`);
+    const { mail } = pipelineStateWriter(layout);
+    const waits = () => readPipelineState(layout).waits.map(({ reason, mails }) => `${mails} ${reason}`);
     for (const id of ['a', 'b', 'c', 'a']) mail(id, 'no keys');
     mail('b', 'no disk');
     mail('never waited', null);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { choosePlace } from '#node/mail/protect/workers/worker-pool.ts';
+import { chooseWorker } from '#node/mail/protect/workers/worker-pool.ts';
 
 const NOW_MS = 10_000;
 const quick = (small: number, large = 0) => ({ small, large, quickAtMs: NOW_MS - 10 });
 const slow = (small: number, large = 0) => ({ small, large, quickAtMs: NOW_MS - 500 });
 const placeOf = (isSmall: boolean, ...workers: (ReturnType<typeof quick> | null)[]) =>
-  choosePlace(workers, { isSmall, perWorkerMax: 8, nowMs: NOW_MS });
+  chooseWorker(workers, { isSmall, perWorkerMax: 8, nowMs: NOW_MS });
 
 test('small mails stay together until their quick worker is full', () => {
   assert.equal(placeOf(true, null, null), 0);

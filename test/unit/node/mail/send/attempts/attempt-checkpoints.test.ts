@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { newRound, noteAnswer } from '#node/mail/send/attempts/attempt.ts';
-import { roundMarks } from '#node/mail/send/attempts/attempt-checkpoints.ts';
-import { ownAnswer } from '#node/mail/smtp-client/delivery-result.ts';
+import { newAttempt, recordResult } from '#node/mail/send/attempts/attempt.ts';
+import { attemptCheckpoints } from '#node/mail/send/attempts/attempt-checkpoints.ts';
+import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { newCopy } from '../../../../../support/node/mail/send/running-send.ts';
 
@@ -15,12 +15,12 @@ describe('answers that come while a mark is written', () => {
       new Promise((end) =>
         writes.push({ marked: recipients.filter(({ state }) => state !== 'waiting').length, end }),
       );
-    const mark = roundMarks({ put }, () => 0);
+    const mark = attemptCheckpoints({ put }, () => 0);
     const recipients = Array.from({ length: 50 }, (_, n) => `r@outside-${n}.example`);
-    const round = newRound(newCopy({ recipients }, 0).header, null, 1000);
+    const round = newAttempt(newCopy({ recipients }, 0).header, null, 1000);
     let told = 0;
     const answer = (index: number): void => {
-      noteAnswer(round, index, ownAnswer('refused', '5.1.1', 'unknown'));
+      recordResult(round, index, localResult('refused', '5.1.1', 'unknown'));
       void mark(round).then(() => told++);
     };
     const toldAfter = async (write: number): Promise<number> => {

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { newRound, stateAfter } from '#node/mail/send/attempts/attempt.ts';
+import { newAttempt, stateAfter } from '#node/mail/send/attempts/attempt.ts';
 import { openStateJournal } from '#node/mail/send/queue/state-journal.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
@@ -46,7 +46,7 @@ describe('the journal of waiting mails', () => {
         then: [{ header: header('announcement'), mail: '' }],
       });
       const change = { nextAtMs: 0, held: false, delayTold: false };
-      await journal.put(stateAfter(newRound(waits, null, 1), change));
+      await journal.put(stateAfter(newAttempt(waits, null, 1), change));
       const others = Array.from({ length: 100_100 }, (_, n) => `mail-${n}`);
       await Promise.all(['for-first', 'announcement', ...others].map((id) => journal.gone(id)));
       await journal.gone('last');

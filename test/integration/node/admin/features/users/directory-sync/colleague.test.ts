@@ -16,8 +16,8 @@ import { directoriesService } from '#node/admin/features/users/directory-sync/di
 import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { Keeping } from '#node/mail/protect/key-learning/pending-keys.ts';
-import { certificateKeeper } from '#node/mail/protect/key-learning/store-certificate.ts';
+import type { PendingKeys } from '#node/mail/protect/key-learning/pending-keys.ts';
+import { certificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
@@ -380,8 +380,8 @@ describe('certificates that the directory has for mail programs', () => {
       await sync(true);
       const { position } = models;
       assert.deepEqual(models.certificates.ofAddress(address), []);
-      const keeping: Keeping = new Map();
-      const learn = certificateKeeper({
+      const keeping: PendingKeys = new Map();
+      const learn = certificateImporter({
         ...{ models, keeping, node: 'gateway-1', nowMs: Date.now, log: pino({ level: 'silent' }) },
         judge: { pathToEncrypt: async () => ({ path: [certificate], problem: null }) },
         outbox: { record: (fact) => recordFact(gateway.ports.ledger, fact).then(() => 'recorded') },

@@ -12,7 +12,7 @@ import { directoriesService } from '#node/admin/features/users/directory-sync/di
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
@@ -77,7 +77,7 @@ before(async () => {
   const parts = { ...stage.parts, fetch, readings: readings(), leads: async () => true };
   directories = directoriesService(parts);
   look = directorySyncJob(parts);
-  files = directoryService({ ...stage.parts, fetch, people: askedPeople(parts) });
+  files = directoryService({ ...stage.parts, fetch, people: createDirectoryCache(parts) });
 });
 after(async () => {
   await stage?.stop();

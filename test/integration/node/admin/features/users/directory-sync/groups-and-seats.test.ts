@@ -14,11 +14,11 @@ import { directoriesService } from '#node/admin/features/users/directory-sync/di
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
-import { readPeople } from '#node/mail/protect/directory/ldap-lookup.ts';
-import type { FactsQuestion, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
+import { lookUpUsers } from '#node/mail/protect/directory/ldap-lookup.ts';
+import type { FactsRequest, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { receiveConfigJob } from '#node/mail/protect/receive-config/published-file.ts';
-import type { Ruling } from '#node/mail/protect/requests/policy-scope.ts';
+import type { PolicyScope } from '#node/mail/protect/requests/policy-scope.ts';
 import { absenceOf } from '#node/mail/protect/requests/recipient-facts.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
@@ -74,7 +74,7 @@ const groupsOf = (uid: string) => stage.parts.models.directory.about([`${uid}@ex
 /** As a reading has recorded them, and as the directory says when a mail needs it. */
 async function assertGroups(uid: string, expected: readonly string[], user = LDAP_ADMIN): Promise<void> {
   const address = `${uid}@example.org`;
-  const asked = await readPeople(fetch, { ...settings(), server: slapd.url, user }, [address], 30_000);
+  const asked = await lookUpUsers(fetch, { ...settings(), server: slapd.url, user }, [address], 30_000);
   assert.deepEqual([groupsOf(uid), asked.get(address)?.groups], [expected, expected]);
 }
 
@@ -169,7 +169,7 @@ describe('seats by a file of groups', () => {
   async function importing(name: string, ...uids: readonly string[]): Promise<void> {
     const parts = { ...stage.parts, fetch };
     const bytes = Buffer.from(`Group;Member\n${uids.map((uid) => `${name};${uid}@example.org\n`).join('')}`);
-    await directoryService({ ...parts, people: askedPeople(parts) }).import(
+    await directoryService({ ...parts, people: createDirectoryCache(parts) }).import(
       { bytes, encoding: null, columns: [], list: 'filed', isPartial: false, confirmed: true },
       stage.by('uwe'),
     );
@@ -237,8 +237,8 @@ describe('former addresses', () => {
     );
   /** Those of them whose mail goes to a deputy. */
   async function passedOn(...names: readonly string[]): Promise<string[]> {
-    const question = { receivedAtMs: stage.parts.nowMs() } as FactsQuestion;
-    const ruling = { isOurs: () => true } as unknown as Ruling;
+    const question = { receivedAtMs: stage.parts.nowMs() } as FactsRequest;
+    const ruling = { isOurs: () => true } as unknown as PolicyScope;
     const keys = async () => ({}) as RecipientKeys;
     const found = await Promise.all(
       names.map((name) => absenceOf(stage.parts.models, at(name), question, ruling, keys)),

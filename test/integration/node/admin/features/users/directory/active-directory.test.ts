@@ -25,7 +25,7 @@ import { directoryProblems } from '#node/admin/features/users/directory-sync/dir
 import { readings } from '#node/admin/features/users/directory-sync/readings.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { querySource } from '#node/pki/key-search/sources.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { changeDirectory } from '#node/platform/fetch/change-directory.ts';
@@ -111,7 +111,11 @@ let directory: DirectoryService;
 before(async () => {
   [samba, stage] = await Promise.all([startSamba(LDIF), realParts()]);
   const fetch = { searchDirectory: search, changeDirectory: change };
-  directory = directoryService({ ...stage.parts, fetch, people: askedPeople({ ...stage.parts, fetch }) });
+  directory = directoryService({
+    ...stage.parts,
+    fetch,
+    people: createDirectoryCache({ ...stage.parts, fetch }),
+  });
 });
 after(() => Promise.all([samba?.stop(), stage?.stop()]));
 

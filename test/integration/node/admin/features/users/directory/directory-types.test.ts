@@ -8,7 +8,7 @@ import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-reco
 import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
-import { askedPeople } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
@@ -23,7 +23,7 @@ before(async () => {
     searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, allowedRanges(['127.0.0.0/8'])),
     changeDirectory: async () => assert.fail(),
   };
-  const people = askedPeople({ ...stage.parts, fetch });
+  const people = createDirectoryCache({ ...stage.parts, fetch });
   directory = directoryService({ ...stage.parts, fetch, people });
 });
 after(() => stage?.stop());
