@@ -1,6 +1,6 @@
 /** The directory of people: what all imported lists say of an address together. */
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import type { DirectoryNames } from '#domain/policy/directory-names.ts';
+import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';

@@ -3,8 +3,8 @@
  * draft beside it, with who, when and why.
  */
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { RULE_BOOK_STREAM, type RuleBookEvent, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
+import { RULE_BOOK_STREAM, type RuleBookEvent, ruleBookDecider } from '#domain/policy/rule-set-record.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 export interface PublishedRuleBook {

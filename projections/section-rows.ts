@@ -1,6 +1,6 @@
 /** The sections of the gateway's state, each as rows for JSON: one table. No secret and no password hash is in it. */
 import type { Credentials } from '#domain/admin/operators/credentials.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import { KEY_ROWS } from './key-rows.ts';
 import type { ReadModels } from './read-models.ts';
 import type { SettingStreams } from './setting-streams.ts';

@@ -13,7 +13,6 @@ import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
-import { commandsGiven } from '#domain/policy/commands-given.ts';
 import type {
   ClientFacts,
   DeputyFacts,
@@ -23,6 +22,7 @@ import type {
   RecipientFacts,
 } from '#domain/policy/facts.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
+import { commandsGiven } from '#domain/policy/subject-commands.ts';
 
 import { type Author, wasForwarded } from './author.ts';
 import { isBounce } from './author-claim.ts';

@@ -3,7 +3,7 @@
  * and the reference of the rule language (docs/guides/rules.md). `plan.ts` says what each comes to.
  */
 import { z } from 'zod';
-import { FIELD_NAME } from './conditions-about-mail.ts';
+import { FIELD_NAME } from './message-conditions.ts';
 
 const headerName = z.string().regex(FIELD_NAME, 'expected a header field name');
 /** A line break would begin a header field of its own. */

@@ -1,11 +1,11 @@
 /** The condition about attached files: their number, names and types. */
 import { z } from 'zod';
 import { isRegExp, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
-import type { BookNames } from './book-names.ts';
-import type { Answer } from './condition-row.ts';
-import { type ConditionRow, text } from './condition-row.ts';
+import type { Answer } from './condition-kind.ts';
+import { type ConditionRow, text } from './condition-kind.ts';
 import type { MailFacts } from './facts.ts';
 import { askedProblems, compileAsked, isList, quoteDoubts } from './named-lists.ts';
+import type { BookNames } from './rule-set-definitions.ts';
 
 /** All that are given hold. */
 interface Attachment {

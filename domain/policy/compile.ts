@@ -1,13 +1,14 @@
 /**
  * Turns a rule book into one function per rule, so that a decision costs no parsing: 1,000 rules in a millisecond.
  */
-import { namesOf } from './book-names.ts';
+
 import { compileCondition } from './condition.ts';
-import type { Test } from './condition-row.ts';
+import type { Test } from './condition-kind.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import type { Rule } from './rule.ts';
-import type { RuleBook } from './rule-book.ts';
-import { ruleSieve } from './rule-sieve.ts';
+import { ruleSieve } from './rule-filter.ts';
+import type { RuleBook } from './rule-set.ts';
+import { namesOf } from './rule-set-definitions.ts';
 
 export interface CompiledRule {
   readonly rule: Rule;

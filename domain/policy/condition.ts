@@ -3,13 +3,12 @@
  * from its one row there, so that none of them can be missing.
  */
 import { z } from 'zod';
-import type { BookNames } from './book-names.ts';
-import type { ConditionRow, Test } from './condition-row.ts';
-import { ABOUT_AUTHENTICATION } from './conditions-about-authentication.ts';
-import { ABOUT_DIRECTORY } from './conditions-about-directory.ts';
-import { ABOUT_MAIL } from './conditions-about-mail.ts';
-import { ABOUT_PEOPLE } from './conditions-about-people.ts';
-import type { DirectoryNames } from './directory-names.ts';
+import { ABOUT_PEOPLE } from './address-conditions.ts';
+import type { ConditionRow, Test } from './condition-kind.ts';
+import { ABOUT_DIRECTORY } from './directory-conditions.ts';
+import type { DirectoryNames } from './facts.ts';
+import { ABOUT_AUTHENTICATION, ABOUT_MAIL } from './message-conditions.ts';
+import type { BookNames } from './rule-set-definitions.ts';
 
 const DEPTH_MAX = 16; // Deeper groups are not readable by an auditor.
 

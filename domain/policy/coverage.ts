@@ -4,7 +4,7 @@
  */
 
 import type { Direction } from './facts.ts';
-import { knownAnswer } from './known-answer.ts';
+import { knownAnswer } from './partial-match.ts';
 import type { Rule } from './rule.ts';
 
 /** Of mail that rules are asked about. */

@@ -4,12 +4,13 @@
  */
 import type { CompiledRuleBook } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import { mailAsAsked, planObeying } from './obeyed-commands.ts';
 import type { RecipientPlan } from './plan.ts';
-import { planDeputies } from './plan-deputies.ts';
+import { type Copy, UNPROTECTED } from './plan.ts';
+import { mailAsAsked, planObeying } from './plan-commands.ts';
+import { planDeputies } from './plan-delegates.ts';
 import { failedLookupsOf, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
 import { planKeys } from './plan-keys.ts';
-import { planPortalCopy } from './plan-portal-copy.ts';
+import { reason } from './reasons.ts';
 
 /** What a decision sees. Whatever a rule could ask stands in here, so that it can be recorded (decision-record.ts). */
 export interface DecisionView {
@@ -59,4 +60,19 @@ export function decide(bookOf: BookOf, view: DecisionView): RecipientPlan[] {
     const failed = [recipient, ...forwarded].flatMap(failedLookupsOf);
     return planFailedLookup(plan, withKeys, failed, mail);
   });
+}
+
+/** The partner's own copy of an answer given in the portal: a PDF, whatever the rules are (SpoolHeader.portalCopy). */
+function planPortalCopy(recipient: string): RecipientPlan {
+  const copy: Copy = {
+    deliverTo: recipient,
+    untouched: false,
+    decrypt: false,
+    verify: null,
+    // Unsigned: what came from outside never gets a signature of ours.
+    protection: { ...UNPROTECTED, encrypt: 'pdf' },
+    headerEdits: [],
+  };
+  const reasons = [reason('step.portalCopy')];
+  return { recipient, rule: null, copies: [copy], end: { kind: 'delivered' }, reasons };
 }

@@ -8,7 +8,7 @@ import type { Condition } from './condition.ts';
 import { type BookOf, type DecisionView, decide } from './decide.ts';
 import type { RecipientPlan } from './plan.ts';
 import { factsIn, factsText, watchedFacts } from './recorded-facts.ts';
-import type { RuleBook } from './rule-book.ts';
+import type { RuleBook } from './rule-set.ts';
 
 export interface DecisionRecord {
   readonly spoolId: string;

@@ -5,11 +5,11 @@
  * Slower than the decision itself, which asks no more than it needs: for who wants to know.
  */
 
-import { type BookNames, namesOf } from './book-names.ts';
 import { isLetPast } from './compile.ts';
 import { type Condition, compileCondition, rowOf, type SingleCondition } from './condition.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import type { RuleBook } from './rule-book.ts';
+import type { RuleBook } from './rule-set.ts';
+import { type BookNames, namesOf } from './rule-set-definitions.ts';
 
 export type AskedCondition =
   | {

@@ -4,8 +4,8 @@
  */
 import { DIRECTIONS } from './coverage.ts';
 import type { Direction } from './facts.ts';
-import { knownAnswer } from './known-answer.ts';
 import type { NamedLists } from './named-lists.ts';
+import { knownAnswer } from './partial-match.ts';
 import type { Rule } from './rule.ts';
 import { rulesByRecipient } from './rules-by-recipient.ts';
 import type { RuleBookProblem } from './schema-problems.ts';

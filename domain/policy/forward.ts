@@ -7,8 +7,8 @@
 
 import type { Action, Pass } from './actions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import { addressesIn } from './others-named.ts';
 import { reason } from './reasons.ts';
+import { addressesIn } from './referenced-addresses.ts';
 
 export interface Forwarding {
   readonly address: string;

@@ -3,8 +3,8 @@
  * and certificates go along. A book may rename them among its own commands (docs/guides/rules.md).
  */
 import { commandWord, wordsInBraces } from '#domain/formats/mime/subject.ts';
-import { typoTarget } from './commands-given.ts';
 import type { SignMethod } from './facts.ts';
+import { typoTarget } from './subject-commands.ts';
 
 const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
   send_keys: ['smime', 'openpgp'],

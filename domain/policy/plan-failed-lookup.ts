@@ -6,11 +6,11 @@
  * key, with one exception: it is bounced instead of being sent unencrypted.
  */
 
+import { protectsAsWell } from './compare-plans.ts';
 import type { FailedLookup, MailFacts, RecipientFacts } from './facts.ts';
 import { bounceOrHold, type Copy, type RecipientPlan } from './plan.ts';
-import { effectOf } from './plan-in-doubt.ts';
+import { effectOf } from './plan-uncertain.ts';
 import { joinReasons, reason, uniqueReasons } from './reasons.ts';
-import { protectsAsWell } from './stricter-plan.ts';
 
 /** Of a recipient and of the delegates who read the message instead. */
 export const failedLookupsOf = ({ failedLookups = [], absent }: RecipientFacts): readonly FailedLookup[] =>

@@ -5,7 +5,6 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { type Action, isMoved, type Pass } from './actions.ts';
-import { isTypoCommand } from './commands-given.ts';
 import { type CompiledRuleBook, chooseRule } from './compile.ts';
 import { commandsIn } from './condition.ts';
 import { CLIENT_KEY_MISSING, chooseEncryption, type EncryptionChoice } from './encryption.ts';
@@ -16,7 +15,8 @@ import { chooseFiles } from './large-files.ts';
 import { forMeeting } from './meeting-requests.ts';
 import { methodName, type Reason, reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
-import { asksOf, type RuleAsks } from './rule-asks.ts';
+import { asksOf, type RuleAsks } from './side-effects.ts';
+import { isTypoCommand } from './subject-commands.ts';
 
 /** `if-possible`: rather without than late. */
 export type TimeStampDemand = 'if-possible' | 'required';

@@ -5,7 +5,7 @@
  */
 import type { Condition } from './condition.ts';
 import { DIRECTIONS } from './coverage.ts';
-import { knownAnswer } from './known-answer.ts';
+import { knownAnswer } from './partial-match.ts';
 import type { Rule } from './rule.ts';
 import type { RuleBookProblem } from './schema-problems.ts';
 

@@ -1,9 +1,9 @@
 /** The condition about when a mail came in: weekdays, hours, dates and named days, by the clock of a time zone. */
 import { z } from 'zod';
-import type { BookNames } from './book-names.ts';
-import type { ConditionRow } from './condition-row.ts';
+import type { ConditionRow } from './condition-kind.ts';
+import { compileDays } from './date-lists.ts';
 import { clockIn, dayBefore, isDate, isTimeZone, weekdayOf } from './local-time.ts';
-import { compileDays } from './named-days.ts';
+import type { BookNames } from './rule-set-definitions.ts';
 
 const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 

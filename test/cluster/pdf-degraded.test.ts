@@ -12,7 +12,7 @@ import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
 import { dies } from '../support/cluster/kill-gateway.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';

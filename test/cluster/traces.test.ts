@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { MailFlow, MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { HeldEverywhere } from '#node/admin/features/mail/queue/queue-types.ts';
 import { stopEngines } from '../support/cluster/etcd-leash.ts';

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
-import { READY_BOOKS } from '#domain/policy/ready-books.ts';
+import { READY_BOOKS } from '#domain/policy/rule-set-templates.ts';
 
 export const firstRunStream = (node: string): string => `first-run/${node}`;
 

@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
 import { coverageGaps, gapWords } from '#domain/policy/coverage.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import type {

@@ -10,7 +10,7 @@ import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { flowMetrics } from '#node/admin/features/monitoring/metrics/flow-metrics.ts';
-import { isReady, toldAlarms } from '#node/admin/features/monitoring/status/alarms.ts';
+import { isReady, toldAlarms } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { CLUSTER_CONDITIONS } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';

@@ -9,9 +9,9 @@ import { serveTraces } from '#node/admin/features/mail/messages/serve-traces.ts'
 import { clusterQueue } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { localQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { serveQueueRequest } from '#node/admin/features/mail/queue/serve-queue.ts';
-import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alarm-mails.ts';
-import { alarmWatch } from '#node/admin/features/monitoring/alerts/alarm-watch.ts';
-import { alertsJob } from '#node/admin/features/monitoring/alerts/keep-watch.ts';
+import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
+import { alarmWatch } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import { alertsJob } from '#node/admin/features/monitoring/alerts/alerts-job.ts';
 import { localRecords } from '#node/admin/features/policy/records/local-records.ts';
 import { recordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';

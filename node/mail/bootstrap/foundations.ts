@@ -4,8 +4,8 @@
  * Idempotent: run at every start, by whichever process comes first; a crash half-way is finished at the next start.
  */
 
-import { defaultRuleBookIn } from '#domain/policy/default-rule-book.ts';
-import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-book-record.ts';
+import { defaultRuleBookIn } from '#domain/policy/default-rule-set.ts';
+import { RULE_BOOK_STREAM, ruleBookDecider } from '#domain/policy/rule-set-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

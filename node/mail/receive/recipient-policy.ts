@@ -4,7 +4,7 @@
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
-import { ruledRecipientMatcher } from '#domain/policy/ruled-recipients.ts';
+import { ruledRecipientMatcher } from '#domain/policy/rule-only-recipients.ts';
 import { DEFAULT_RECIPIENT_CHECK, RECIPIENT_CHECKS, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { publishedFile } from '#node/platform/files/published-file.ts';

@@ -2,7 +2,7 @@
  * The product under measurement: a whole gateway as in the tests, with a rule book of the bench and a given next hop.
  */
 import { readFileSync } from 'node:fs';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 

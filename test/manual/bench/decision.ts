@@ -3,7 +3,7 @@ import { compileRuleBook } from '#domain/policy/compile.ts';
 import type { Condition } from '#domain/policy/condition.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 
 const RULES = 1000;

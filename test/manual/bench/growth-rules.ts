@@ -1,5 +1,5 @@
 /** P27: a mail under a rule book of 10 to 5,000 rules, of which the last one holds, and the publication of the book. A book has no more. */
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import { PASS_THROUGH, publish, SENDER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { conditionOf } from './decision.ts';

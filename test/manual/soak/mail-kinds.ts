@@ -1,6 +1,6 @@
 /** The mails of a soak: what is sent, how often, and what has to arrive. */
 import { readFileSync } from 'node:fs';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { importFile, PARTNER, protectedBy, SENDER } from '../bench/bench-gateway.ts';
 import { gpgHome } from '../bench/gpg-home.ts';

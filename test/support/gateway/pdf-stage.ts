@@ -1,6 +1,6 @@
 /** What the PDF stories share: letters of Alice, the carriers and notices they become, rules and policy. */
 import { type PdfPolicy, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { CapturedMail } from './mail-catcher.ts';
 import type { Gateway } from './run-gateway.ts';
 import { submit } from './submit.ts';

@@ -73,7 +73,7 @@ import { type KeyEvent, keyRecordDecider } from '#domain/pki/keys/key-record.ts'
 import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { type ReachEvent, reachDecider } from '#domain/pki/partners/key-assignments.ts';
 import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.ts';
-import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
+import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-set-record.ts';
 import { type DeputyEvent, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
 import { DIRECTORIES_STREAM, type DirectoriesEvent, directoriesDecider } from '#domain/users/directories.ts';
 import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';

@@ -11,7 +11,7 @@ import type {
   ImportReport,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import {

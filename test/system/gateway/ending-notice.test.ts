@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import type { ToldAlarm } from '#node/admin/server/api/alarm-source.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 

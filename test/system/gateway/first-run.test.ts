@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type ReadyBook, readyBook } from '#domain/policy/ready-books.ts';
+import { type ReadyBook, readyBook } from '#domain/policy/rule-set-templates.ts';
 import { awaitRestart } from '#node/admin/cli/commands/config.ts';
 import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';

@@ -15,7 +15,7 @@ import { after, before, it } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import type { MailFlow } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { AlarmMessage } from '#node/admin/features/monitoring/alerts/alarm-messages.ts';
+import type { AlarmMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Rsyslog, rsyslog } from '../../support/gateway/rsyslog.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { DraftComparison, Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';

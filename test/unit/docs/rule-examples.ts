@@ -4,7 +4,7 @@
  */
 
 import { CONDITION_KINDS, type Condition } from '#domain/policy/condition.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
 import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { Ask, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';

@@ -1,7 +1,7 @@
 /** `sealgate policy`: the published rules, the draft, and publishing. */
 
 import { type CoverageGap, coverageGaps, gapWords } from '#domain/policy/coverage.ts';
-import { READY_BOOKS, readyBook } from '#domain/policy/ready-books.ts';
+import { READY_BOOKS, readyBook } from '#domain/policy/rule-set-templates.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';

@@ -3,7 +3,7 @@
  * provider. RC2 by node-forge; RC4 is a dozen lines; DES is triple DES with one key three times.
  */
 import { createDecipheriv } from 'node:crypto';
-import type { WeakCipher } from '#domain/policy/rule-book.ts';
+import type { WeakCipher } from '#domain/policy/rule-set.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';

@@ -6,7 +6,7 @@
  * they come, and the caller discards what its sink got unless the outcome is `opened`.
  */
 
-import type { WeakCipher } from '#domain/policy/rule-book.ts';
+import type { WeakCipher } from '#domain/policy/rule-set.ts';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';

@@ -11,7 +11,7 @@ import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/request
  * Time:   `about` answers at once, for each mail, with what is known here. Where a directory would have to be asked for more,
  *         it says so (`unknown`); `ask` has it asked, and resolves when it has answered or is late.
  * Errors: none. A directory that is silent leaves the person unknown, and the rules see to it that nothing is weakened by that
- *         (domain/policy/plan-in-doubt.ts).
+ *         (domain/policy/plan-uncertain.ts).
  *
  * `directory-cache.ts` answers from the lists of operators and from directories.
  */

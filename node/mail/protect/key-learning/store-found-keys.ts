@@ -3,7 +3,7 @@
  *
  * A certificate is kept when it may be encrypted to by its path; an OpenPGP key waits for an operator. Where the operator said
  * that the source's word is enough, both are trusted at once, and the event says why. Nothing replaces a key in use: a search
- * is made only for partners who have none (domain/policy/keys-asked-for.ts).
+ * is made only for partners who have none (domain/policy/required-keys.ts).
  */
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';

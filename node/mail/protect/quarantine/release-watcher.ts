@@ -10,7 +10,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { plainClaim } from '#domain/mail/author.ts';
 import { CLIENT_KEY_MISSING } from '#domain/policy/encryption.ts';
 import { isSignMethod, type Method, type SignMethod } from '#domain/policy/facts.ts';
-import { PERSON_UNKNOWN } from '#domain/policy/plan-in-doubt.ts';
+import { PERSON_UNKNOWN } from '#domain/policy/plan-uncertain.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { DeviceCertificate } from '#domain/mail/devices/device.ts';
-import { ruledRecipients } from '#domain/policy/ruled-recipients.ts';
+import { ruledRecipients } from '#domain/policy/rule-only-recipients.ts';
 import type { RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
 import type { Layout } from '#node/platform/config/layout.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };

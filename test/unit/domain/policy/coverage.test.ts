@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Condition } from '#domain/policy/condition.ts';
 import { coverageGaps } from '#domain/policy/coverage.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
 
 const gaps = (...conditions: Condition[]): string[] =>
   coverageGaps({

@@ -12,7 +12,7 @@ import {
 } from '#domain/policy/decision-record.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { factsIn, factsText, NotRecorded } from '#domain/policy/recorded-facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
 
 const text = fc.string({ unit: 'binary', maxLength: 12 }).map((t) => t.toWellFormed());
 const field = fc.constantFrom('X-Spam', 'x-label', 'List-Id');

@@ -1,8 +1,8 @@
 /** What a draft is refused for, and what its author is asked to look at again. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 import { doubtsOf, problemsOf } from './facts.ts';
 
 const clear = [{ do: 'nothing' }];

@@ -5,7 +5,7 @@ import { chooseRule, compileRuleBook } from '#domain/policy/compile.ts';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
 import { type AskedCondition, explainRules } from '#domain/policy/explain.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
 
 const mail = {
   zone: 'inside',

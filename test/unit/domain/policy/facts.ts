@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 
 export const mail: MailFacts = {
   zone: 'inside',

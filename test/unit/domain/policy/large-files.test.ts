@@ -5,8 +5,8 @@ import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
-import { schemaOfBook } from '#domain/policy/rule-book-record.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
+import { schemaOfBook } from '#domain/policy/rule-set-record.ts';
 import { book, mail, partner } from './facts.ts';
 
 const large: MailFacts = { ...mail, filesBytes: 30_000_000, sizeBytes: 41_000_000 };

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
-import { ruledRecipients } from '#domain/policy/ruled-recipients.ts';
+import { ruledRecipients } from '#domain/policy/rule-only-recipients.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 import { book, doubt, holds, mail, partner, refusal } from './facts.ts';
 
 const lists = {

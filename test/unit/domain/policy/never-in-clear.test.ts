@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { compileRuleBook } from '#domain/policy/compile.ts';
 import { decide } from '#domain/policy/decide.ts';
 import { isSignMethod, type MailFacts, type RecipientFacts } from '#domain/policy/facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
 import { fuzzSeed } from '../../../support/fault/mutation.ts';
 import { randomBook, randomMail, randomRecipient } from './random-book.ts';
 

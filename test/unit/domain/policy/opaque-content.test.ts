@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AttachmentFacts } from '#domain/policy/facts.ts';
-import { planInDoubt } from '#domain/policy/plan-in-doubt.ts';
+import { planInDoubt } from '#domain/policy/plan-uncertain.ts';
 import { book, mail, partner } from './facts.ts';
 
 const FRAGMENT = { name: '', type: 'message/partial', isOpaque: true };

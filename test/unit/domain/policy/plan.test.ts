@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { compileRuleBook } from '#domain/policy/compile.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 
 const mail: MailFacts = {
   zone: 'inside',

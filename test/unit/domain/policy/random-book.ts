@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
-import type { ConditionField } from '#domain/policy/condition-row.ts';
+import type { ConditionField } from '#domain/policy/condition-kind.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { MEETING_FORMS } from '#domain/policy/meeting-requests.ts';
 import { mail, partner } from './facts.ts';

@@ -1,8 +1,8 @@
 /** Organisations of the management, from the read models; changes by their deciders. */
 
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
-import { otherReaders } from '#domain/policy/other-readers.ts';
-import { ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
+import { otherReaders } from '#domain/policy/copy-recipients.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import { ruleBookDecider, ruleBookStream } from '#domain/policy/rule-set-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';

@@ -2,7 +2,7 @@
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isAnySender } from '#domain/partners/pdf/pdf-pair.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
-import type { DirectoryNames } from '#domain/policy/directory-names.ts';
+import type { DirectoryNames } from '#domain/policy/facts.ts';
 import type { PairAddresses, PdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import type { DelegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { parseUserList } from '#node/admin/features/users/users/user-list.ts';

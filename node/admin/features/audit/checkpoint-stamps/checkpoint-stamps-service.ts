@@ -2,8 +2,8 @@
 
 import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
-import { createAlert } from '#node/admin/server/api/alarm-source.ts';
+import type { AlarmSource } from '#node/admin/server/api/alert-source.ts';
+import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

@@ -10,7 +10,7 @@ import { anchorStream } from '#domain/pki/certificates/trust-anchor.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-book-record.ts';
+import { type RuleBookEvent, ruleBookDecider, ruleBookStream } from '#domain/policy/rule-set-record.ts';
 import { deputyStream } from '#domain/users/deputy.ts';
 import { personStream } from '#domain/users/person.ts';
 import { findCertificate } from '#node/admin/features/pki/certificates/known-certificates.ts';

@@ -10,9 +10,9 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/certificate-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
-import type { AlarmRecord } from './alarm-book.ts';
-import { openWebhook, type Webhook } from './alarm-couriers.ts';
-import type { AlarmWatch, ChannelHealth } from './alarm-watch.ts';
+import type { AlarmWatch, ChannelHealth } from './alert-monitor.ts';
+import { openWebhook, type Webhook } from './alert-senders.ts';
+import type { AlarmRecord } from './alert-state.ts';
 
 export type ChannelRow = Omit<AlarmChannel, 'sealed'> & ChannelHealth;
 

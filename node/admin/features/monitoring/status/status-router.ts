@@ -1,7 +1,7 @@
 /** Procedures about the gateway's health: what runs, what waits, what is wrong and what to do. */
 
 import { read, router } from '#node/admin/server/api/trpc.ts';
-import { toldAlarms } from './alarms.ts';
+import { toldAlarms } from './status-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
 
 /** Every operator sees the alarms, but not whose keys and certificates they are about. */

@@ -6,7 +6,7 @@ import type { PdfWait } from '#domain/mail/stages.ts';
 import { limitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { clusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
-import { type AlarmSources, askSources } from '#node/admin/server/api/alarm-source.ts';
+import { type AlarmSources, askSources } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';

@@ -2,7 +2,7 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { decisionIn } from '#domain/policy/decision-record.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { MOMENTS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';

@@ -8,12 +8,12 @@ import { type DecisionView, decide, viewOfOne } from '#domain/policy/decide.ts';
 import type { DecisionRecord } from '#domain/policy/decision-record.ts';
 import { type AskedRule, explainRules } from '#domain/policy/explain.ts';
 import { directionOf, type RecipientFacts } from '#domain/policy/facts.ts';
-import { mailAsAsked } from '#domain/policy/obeyed-commands.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { PERSON_UNKNOWN } from '#domain/policy/plan-in-doubt.ts';
+import { mailAsAsked } from '#domain/policy/plan-commands.ts';
+import { PERSON_UNKNOWN } from '#domain/policy/plan-uncertain.ts';
 import { describeReasons, formatReason, type Reason } from '#domain/policy/reasons.ts';
 import { factsText } from '#domain/policy/recorded-facts.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
 /** What the trace says of a recipient. */

@@ -2,18 +2,19 @@
  * A draft of the rules, tried on recorded decisions, newest first: for each recipient the rules in force and the draft are asked
  * about the same facts, so that nothing but the draft makes the difference. Pure.
  */
-import { commandsGiven } from '#domain/policy/commands-given.ts';
+
 import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
 import { type DecisionView, decide, viewOfOne } from '#domain/policy/decide.ts';
 import { type DecisionRecord, decisionIn } from '#domain/policy/decision-record.ts';
+import { peopleAskedFor } from '#domain/policy/directory-lookups.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
-import { keysAskedFor } from '#domain/policy/keys-asked-for.ts';
-import { othersNamed } from '#domain/policy/others-named.ts';
-import { peopleAskedFor } from '#domain/policy/people-asked-for.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { NotRecorded } from '#domain/policy/recorded-facts.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
-import { schemaOfBook } from '#domain/policy/rule-book-record.ts';
+import { othersNamed } from '#domain/policy/referenced-addresses.ts';
+import { keysAskedFor } from '#domain/policy/required-keys.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
+import { schemaOfBook } from '#domain/policy/rule-set-record.ts';
+import { commandsGiven } from '#domain/policy/subject-commands.ts';
 import { type Change, changeBetween } from './changed-decision.ts';
 
 const RECIPIENTS_MAX = 200_000; // Newsletters; what is counted has to fit into memory and into one answer.

@@ -9,7 +9,7 @@ import type { ClassifiedMail, PlannedMail, Version } from '#domain/mail/stages.t
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { commandsInForce } from '#domain/policy/key-commands.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';

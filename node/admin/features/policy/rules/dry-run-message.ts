@@ -12,7 +12,7 @@ import type { CompiledRuleBook } from '#domain/policy/compile.ts';
 import { type AskedRule, explainRules } from '#domain/policy/explain.ts';
 import { directionOf } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
-import { mailAsAsked } from '#domain/policy/obeyed-commands.ts';
+import { mailAsAsked } from '#domain/policy/plan-commands.ts';
 import { wantsKeys } from '#domain/policy/plan-keys.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { writtenResults } from '#node/mail/dkim/foreign-results.ts';

@@ -1,6 +1,6 @@
 /** The rule books of a dry run: those in force, and the one that is tried in the place of its owner's. */
 import { type CompiledRuleBook, compileRuleBook } from '#domain/policy/compile.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { Ask, AskFacts, DecidingBook } from '#node/mail/protect/pipeline/contracts/requests.ts';
 
 export interface CandidateRuleSet {

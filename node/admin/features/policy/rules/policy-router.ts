@@ -3,10 +3,10 @@
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
-import type { ConditionRow } from '#domain/policy/condition-row.ts';
+import type { ConditionRow } from '#domain/policy/condition-kind.ts';
 import { type CoverageGap, coverageGaps } from '#domain/policy/coverage.ts';
-import type { DirectoryNames } from '#domain/policy/directory-names.ts';
-import { firstProblem, type RuleBook, readRuleBook, ruleBookSchema } from '#domain/policy/rule-book.ts';
+import type { DirectoryNames } from '#domain/policy/facts.ts';
+import { firstProblem, type RuleBook, readRuleBook, ruleBookSchema } from '#domain/policy/rule-set.ts';
 import type { RuleBookProblem } from '#domain/policy/schema-problems.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };

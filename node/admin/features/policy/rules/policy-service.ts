@@ -3,14 +3,14 @@
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { directionOf } from '#domain/policy/facts.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import {
   RULE_BOOK_STREAM,
   type RuleBookCommand,
   type RuleBookEvent,
   ruleBookDecider,
   ruleBookStream,
-} from '#domain/policy/rule-book-record.ts';
+} from '#domain/policy/rule-set-record.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';

@@ -2,8 +2,8 @@
  * The rule book as text: YAML that a person can read and write, with the line of whatever is wrong in it.
  */
 import { stringify } from 'yaml';
-import type { DirectoryNames } from '#domain/policy/directory-names.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import type { DirectoryNames } from '#domain/policy/facts.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
 import type { RuleBookProblem } from '#domain/policy/schema-problems.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 

@@ -6,7 +6,7 @@
  * somebody has looked at it.
  */
 import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, uptime } from 'node:os';
-import { toldAlarms } from '#node/admin/features/monitoring/status/alarms.ts';
+import { toldAlarms } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';

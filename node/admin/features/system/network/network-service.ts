@@ -3,8 +3,8 @@
 import { randomUUID } from 'node:crypto';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { AlarmSource } from '#node/admin/server/api/alarm-source.ts';
-import { createAlert } from '#node/admin/server/api/alarm-source.ts';
+import type { AlarmSource } from '#node/admin/server/api/alert-source.ts';
+import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { type NetworkKeeper, networkKeeper, type Trials } from '#node/host/network/network-port.ts';
 import { type NetworkState, readNetwork } from '#node/host/network/read-network.ts';

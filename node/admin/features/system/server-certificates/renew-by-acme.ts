@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
-import { type AlarmSource, createAlert } from '#node/admin/server/api/alarm-source.ts';
+import { type AlarmSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { AcmeError } from '#node/pki/ca/connectors/acme-client.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type AcmeOrder, readAcmeOrder, saveAcmeOrder } from './acme-order.ts';

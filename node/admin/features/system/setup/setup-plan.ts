@@ -1,8 +1,8 @@
 /** What the answers of the first run would change, in the log and in `sealgate.yaml`. Nothing is changed here. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
-import { readyBook } from '#domain/policy/ready-books.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
+import { readyBook } from '#domain/policy/rule-set-templates.ts';
 import { guardedDraft, refusing } from '#node/admin/features/system/settings/guarded-draft.ts';
 import { differenceOf, valuesOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';

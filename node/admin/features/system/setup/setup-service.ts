@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { SettingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
 import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';

@@ -2,7 +2,7 @@
 
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
-import type { ReadyBook } from '#domain/policy/ready-books.ts';
+import type { ReadyBook } from '#domain/policy/rule-set-templates.ts';
 import type { Finding } from './findings.ts';
 
 export interface SetupState {

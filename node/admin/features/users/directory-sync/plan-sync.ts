@@ -1,7 +1,7 @@
 /** What a directory, as it was read, would change: the lists that rules ask, and who has a seat. Changes nothing. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { groupsAsked } from '#domain/policy/groups-asked.ts';
+import { groupsAsked } from '#domain/policy/referenced-groups.ts';
 import { commonName } from '#domain/users/cell-values.ts';
 import {
   type Directory,

@@ -1,7 +1,6 @@
 /** The directory of people and the number of seats, from the read models; changes by their deciders. */
 
-import type { DirectoryNames } from '#domain/policy/directory-names.ts';
-import type { PersonFacts } from '#domain/policy/facts.ts';
+import type { DirectoryNames, PersonFacts } from '#domain/policy/facts.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
 import { SEATS_STREAM, type Seats, seatsDecider } from '#domain/users/seats.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';

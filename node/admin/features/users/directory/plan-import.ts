@@ -1,7 +1,7 @@
 /** What a file would change in the directory of people, before anything is changed. */
 
-import type { DirectoryNames } from '#domain/policy/directory-names.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import type { DirectoryNames } from '#domain/policy/facts.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 import { withoutKind } from '#domain/users/aliases.ts';
 import { directoryKey } from '#domain/users/directories.ts';
 import { entryKey, type ListChange, type ListEntry, listChange } from '#domain/users/list-entry.ts';

@@ -1,7 +1,7 @@
 /** What rules see of a person: every attribute and group, where it is from and how old, and which rules ask for it. */
 
 import type { PersonFacts } from '#domain/policy/facts.ts';
-import { askedAboutPerson, type PersonAsked } from '#domain/policy/person-asked.ts';
+import { askedAboutPerson, type PersonAsked } from '#domain/policy/user-conditions.ts';
 import type { GroupWay } from '#domain/users/nested-groups.ts';
 import type { DirectoryFacts } from '#node/mail/protect/directory/directory-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';

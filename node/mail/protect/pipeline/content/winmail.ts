@@ -11,7 +11,7 @@ import { carriedFiles } from '#domain/mail/carried-files.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import type { MailFacts } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
-import type { UnpackWinmail } from '#domain/policy/rule-book.ts';
+import type { UnpackWinmail } from '#domain/policy/rule-set.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { entityOf, type MailContent } from './content.ts';
 import { protectedPart } from './protected-part.ts';

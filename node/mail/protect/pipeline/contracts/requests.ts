@@ -21,7 +21,7 @@ import type { MailForm } from '#domain/pki/partners/partner.ts';
 import type { CompiledRuleBook } from '#domain/policy/compile.ts';
 import type { FailedLookup, PersonFacts, SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { Reader } from '#domain/users/deputy.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';

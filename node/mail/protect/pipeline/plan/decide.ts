@@ -3,18 +3,18 @@
  * (node/storage/decisions/). The record leaves the worker beside the report of the mail, never in it.
  */
 
-import { sensitivityOf } from '#domain/mail/properties.ts';
+import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-set-record.ts';
+import { decide, type BookOf, type DecisionView } from '#domain/policy/decide.ts';
+import { decideWatched, decisionText, type DecisionRecord } from '#domain/policy/decision-record.ts';
+import { isPersonal } from '#domain/policy/plan-delegates.ts';
 import { protectionOf } from '#domain/mail/protection-kind.ts';
-import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts';
+import { ruleBookOf, type PolicyContext, type PolicySnapshot } from '../contracts/requests.ts';
+import { sensitivityOf } from '#domain/mail/properties.ts';
+import { type ClassifiedMail, type OpenedMail, type Version } from '#domain/mail/stages.ts';
+import { type MailContent } from '../content/content.ts';
+import { type RecipientFacts } from '#domain/policy/facts.ts';
+import { type RecipientPlan } from '#domain/policy/plan.ts';
 import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
-import { type BookOf, type DecisionView, decide } from '#domain/policy/decide.ts';
-import { type DecisionRecord, decideWatched, decisionText } from '#domain/policy/decision-record.ts';
-import type { RecipientFacts } from '#domain/policy/facts.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { isPersonal } from '#domain/policy/plan-deputies.ts';
-import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-book-record.ts';
-import type { MailContent } from '../content/content.ts';
-import { type PolicyContext, type PolicySnapshot, ruleBookOf } from '../contracts/requests.ts';
 
 const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A mail to a thousand recipients has half of it.
 

@@ -27,7 +27,7 @@ import { pdfCommandWords } from '#domain/partners/pdf/subject-commands.ts';
 import { keysAskedFor } from '#domain/policy/key-commands.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { planWithoutKeys } from '#domain/policy/plan-keys.ts';
-import type { UnpackWinmail } from '#domain/policy/rule-book.ts';
+import type { UnpackWinmail } from '#domain/policy/rule-set.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { sendingClass } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { minimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';

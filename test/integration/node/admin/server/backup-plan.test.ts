@@ -14,7 +14,7 @@ import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { backupAlarms } from '#node/admin/features/system/backup/backup-alarms.ts';
+import { backupAlarms } from '#node/admin/features/system/backup/backup-alerts.ts';
 import { backupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { type BackupService, backupService } from '#node/admin/features/system/backup/backup-service.ts';
 import type { BackupPlanChange } from '#node/admin/features/system/backup/backup-types.ts';

@@ -9,7 +9,7 @@ import pino from 'pino';
 import { machineStream } from '#domain/admin/system/machine-events.ts';
 import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
 import { runHostAction } from '#node/admin/features/system/host/local-host.ts';
-import { systemAlarms } from '#node/admin/features/system/host/system-alarms.ts';
+import { systemAlarms } from '#node/admin/features/system/host/system-alerts.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { networkService } from '#node/admin/features/system/network/network-service.ts';
 import { identityIn } from '#node/admin/features/system/server-certificates/uploaded-files.ts';

@@ -12,7 +12,7 @@ import { octetsOf } from '#domain/formats/mime/octets.ts';
 import { gather } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { compileRuleBook } from '#domain/policy/compile.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/classify.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsRequest, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';

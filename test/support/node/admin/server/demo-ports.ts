@@ -3,9 +3,9 @@
 import { randomUUID } from 'node:crypto';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { OperatorRow } from '#node/admin/features/access/operators/operators-service.ts';
 import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
 import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LogObstacle } from '#consensus/event-log.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
-import { alarmsOf, isReady } from '#node/admin/features/monitoring/status/alarms.ts';
+import { alarmsOf, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import { clusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import {
   degraded,

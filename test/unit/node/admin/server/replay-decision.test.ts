@@ -5,7 +5,7 @@ import { compileRuleBook } from '#domain/policy/compile.ts';
 import { decideWatched, decisionIn, decisionText } from '#domain/policy/decision-record.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { describeReasons, reason } from '#domain/policy/reasons.ts';
-import { readRuleBook } from '#domain/policy/rule-book.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
 import { replayDecision, type TracedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
 import { mail, partner } from '../../../domain/policy/facts.ts';
 

@@ -5,8 +5,8 @@ import { compileRuleBook } from '#domain/policy/compile.ts';
 import type { DecisionView } from '#domain/policy/decide.ts';
 import { decideWatched, decisionIn, decisionText } from '#domain/policy/decision-record.ts';
 import type { PersonFacts } from '#domain/policy/facts.ts';
-import { type RuleBook, readRuleBook } from '#domain/policy/rule-book.ts';
-import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-book-record.ts';
+import { type RuleBook, readRuleBook } from '#domain/policy/rule-set.ts';
+import { RULE_BOOK_SCHEMA } from '#domain/policy/rule-set-record.ts';
 import { replayDecision } from '#node/admin/features/policy/records/replay-decision.ts';
 import { draftEvaluator, type TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
 

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { deflateSync } from 'node:zlib';
-import { WEAK_CIPHERS } from '#domain/policy/rule-book.ts';
+import { WEAK_CIPHERS } from '#domain/policy/rule-set.ts';
 import { algorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import {
   encodeDer,

@@ -2,7 +2,7 @@
  * Mails to protect, and the shortest ways through the API, for the tests of CMS.
  */
 
-import type { WeakCipher } from '#domain/policy/rule-book.ts';
+import type { WeakCipher } from '#domain/policy/rule-set.ts';
 import type { Content } from '#node/formats/crypto/cms/content.ts';
 import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';

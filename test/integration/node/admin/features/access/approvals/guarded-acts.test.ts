@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
-import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-book.ts';
-import type { RuleBook } from '#domain/policy/rule-book.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import type { RuleBook } from '#domain/policy/rule-set.ts';
 import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { guardedRelease } from '#node/admin/features/mail/queue/cluster-queue.ts';

@@ -1,0 +1,91 @@
+/** Conditions about who writes, who reads, and what is known of them. */
+import { z } from 'zod';
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
+import { type ConditionRow, choice, type Seen, type Test, text, yesNo } from './condition-kind.ts';
+import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
+import { addressDoubts, askedProblems, compileAsked } from './named-lists.ts';
+
+interface Addresses {
+  test(matches: Matcher): Test;
+  readonly sees: Seen;
+}
+
+/**
+ * `*` stands for any run of characters, `?` for one; `example.org` or `@example.org` for the whole domain,
+ * `.example.org` for its subdomains; `/…/` is a regular expression (no look-around, no back reference); `list:NAME` for all
+ * that is in a list of the book.
+ */
+const addresses = (row: Addresses): ConditionRow<string | string[]> => ({
+  since: 1,
+  schema: z.union([text, z.array(text).min(1)]),
+  test: (asked, { lists }) => row.test(compileAsked(asked, 'address', lists)),
+  sees: row.sees,
+  problems: (asked, { lists }) => askedProblems(asked, 'address', lists),
+  doubts: (asked, { lists }) => addressDoubts(asked, lists),
+  field: { type: 'patterns' },
+  begin: [], // Whatever stood here first would stay beside what is typed.
+});
+
+const METHODS = ['smime', 'openpgp', 'pdf', 'webmail'] as const;
+
+const isSenderEnrolled = (mail: MailFacts, recipient: RecipientFacts): boolean =>
+  mail.senderEnrolled && !recipient.senderIsOther;
+
+export const ABOUT_PEOPLE = {
+  direction: choice({
+    since: 1,
+    options: ['outgoing', 'incoming', 'internal'],
+    test: (asked) => (mail, recipient) => directionOf(mail.zone, recipient.isOurs) === asked,
+    sees: (mail, recipient) => directionOf(mail.zone, recipient.isOurs),
+  }),
+  sender: addresses({
+    test: (matches) => (mail) =>
+      [mail.sender, mail.author].some((address) => address !== null && matches(address)),
+    sees: ({ sender, author }) => [...new Set([sender, author])].filter((one) => one !== null).join(', '),
+  }),
+  recipient: addresses({
+    test: (matches) => (_mail, recipient) => matches(recipient.address),
+    sees: (_mail, { address }) => address,
+  }),
+  possible: choice({
+    since: 1,
+    sinceOf: (asked) => (asked === 'webmail' ? 3 : 1),
+    options: ['smime', 'openpgp', 'pdf', 'webmail', 'none'],
+    test:
+      (asked) =>
+      (_mail, { possible }) =>
+        asked === 'none' ? !possible.smime && !possible.openpgp : possible[asked] === true,
+    sees: (_mail, { possible }) => METHODS.filter((method) => possible[method]).join(', ') || 'none',
+  }),
+  pdfPassword: yesNo({
+    since: 1,
+    is: (_mail, recipient) => recipient.hasPdfPassword,
+  }),
+  webmailAccount: yesNo({
+    since: 3,
+    is: (_mail, recipient) => recipient.hasWebmailAccount === true,
+  }),
+  enrolled: choice({
+    since: 1,
+    options: ['sender', 'recipient'],
+    test: (asked) => (mail, recipient) =>
+      asked === 'sender' ? isSenderEnrolled(mail, recipient) : recipient.enrolled,
+    sees: (mail, recipient) =>
+      [
+        ...(isSenderEnrolled(mail, recipient) ? ['sender'] : []),
+        ...(recipient.enrolled ? ['recipient'] : []),
+      ].join(', '),
+  }),
+  senderIsOurs: yesNo({
+    since: 1,
+    is: (mail, recipient) => mail.senderIsOurs && !recipient.senderIsOther,
+  }),
+  nullSender: yesNo({
+    since: 1,
+    is: (mail) => mail.sender === null,
+  }),
+  isBounce: yesNo({
+    since: 2,
+    is: (mail) => mail.isBounce,
+  }),
+} as const;

@@ -1,0 +1,80 @@
+/**
+ * The definition of a condition kind: its schema, its test, its validation and its field in the editor.
+ *
+ * A new kind needs a definition, texts in `locales/<language>/conditions.json`, a row in docs/guides/rules.md and a test. If it needs a
+ * new fact, add that to `facts.ts` and `classify.ts`.
+ */
+import { z } from 'zod';
+import type { DirectoryNames, MailFacts, RecipientFacts } from './facts.ts';
+import type { BookNames } from './rule-set-definitions.ts';
+
+export type Test = (mail: MailFacts, recipient: RecipientFacts) => boolean;
+
+/** The value that a condition tests, formatted for operators; empty if there is none. */
+export type Seen = (mail: MailFacts, recipient: RecipientFacts) => string;
+
+/** The input field for the condition's value in the admin UI. */
+export type ConditionField =
+  | { readonly type: 'nothing' | 'yesno' | 'text' | 'texts' | 'patterns' | 'megabytes' }
+  | { readonly type: 'attachment' | 'header' | 'attribute' | 'group' }
+  /** `own`: the built-in commands. */
+  | { readonly type: 'command'; readonly own: readonly string[] }
+  | { readonly type: 'choice'; readonly options: readonly string[] }
+  | { readonly type: 'time'; readonly weekdays: readonly string[] };
+
+export interface ConditionRow<Asked> {
+  /** The event schema version that introduced this kind. Older gateways in a cluster cannot read it. */
+  readonly since: number;
+  /** For values that were introduced later than the kind. */
+  sinceOf?(asked: Asked): number;
+  readonly schema: z.ZodType<Asked>;
+  /** Called once per rule. The returned test runs for each message and recipient. */
+  test(asked: Asked, names: BookNames): Test;
+  /** The tested value, to explain why the condition did or did not match. */
+  sees(mail: MailFacts, recipient: RecipientFacts, asked: Asked): string;
+  /** Errors that the schema cannot detect. They make the rule set invalid. */
+  problems?(asked: Asked, names: BookNames): readonly string[];
+  /** Warnings that the condition can never match; the rule set stays valid. `people` is null if the directory is not consulted. */
+  doubts?(asked: Asked, names: BookNames, people: DirectoryNames | null): readonly string[];
+  readonly field: ConditionField;
+  /** The field's initial value. */
+  readonly begin: Asked;
+}
+
+export const text = z.string().min(1).max(1000);
+
+interface YesNo {
+  readonly since: number;
+  readonly is: Test;
+}
+
+export const yesNo = ({ since, is }: YesNo): ConditionRow<boolean> => ({
+  since,
+  schema: z.boolean(),
+  test: (asked) => (mail, recipient) => is(mail, recipient) === asked,
+  sees: (mail, recipient) => (is(mail, recipient) ? 'yes' : 'no'),
+  field: { type: 'yesno' },
+  begin: true,
+});
+
+interface Choice<Option extends string> {
+  readonly since: number;
+  sinceOf?(asked: Option): number;
+  /** The first is the default. */
+  readonly options: readonly [Option, ...Option[]];
+  test(asked: Option): Test;
+  readonly sees: Seen;
+}
+
+export const choice = <const Option extends string>(row: Choice<Option>): ConditionRow<Option> => ({
+  since: row.since,
+  ...(row.sinceOf && { sinceOf: row.sinceOf }),
+  schema: z.enum(row.options) as unknown as z.ZodType<Option>, // Zod's type for it is a record of the options.
+  test: row.test,
+  sees: row.sees,
+  field: { type: 'choice', options: row.options },
+  begin: row.options[0],
+});
+
+/** Whether a condition matches when some facts are unknown. */
+export type Answer = 'always' | 'perhaps' | 'never';

@@ -1,0 +1,89 @@
+/** Conditions about what the directory of people says of sender and recipient. */
+import { z } from 'zod';
+import { attributeName } from '#domain/users/attribute-names.ts';
+import { type ConditionRow, text } from './condition-kind.ts';
+import { type MailFacts, type PersonFacts, type RecipientFacts, UNLISTED } from './facts.ts';
+import { askedProblems, compileAsked, type NamedLists } from './named-lists.ts';
+
+const WHO = ['sender', 'recipient'] as const;
+export type Who = (typeof WHO)[number];
+
+interface AskedAttribute {
+  of: Who;
+  name: string;
+  matches: string | string[];
+}
+
+interface AskedGroup {
+  of: Who;
+  is: string | string[];
+}
+
+const patterns = z.union([text, z.array(text).min(1)]);
+
+export const personOf = (of: Who, mail: MailFacts, recipient: RecipientFacts): PersonFacts =>
+  (of === 'sender' ? mail.senderPerson : recipient.person) ?? UNLISTED;
+
+/** An attribute under any of its names, in any case. */
+function valuesOf(attributes: PersonFacts['attributes'], asked: string): readonly string[] {
+  const wanted = attributeName(asked).toLowerCase();
+  return Object.entries(attributes).flatMap(([name, values]) =>
+    attributeName(name).toLowerCase() === wanted ? values : [],
+  );
+}
+
+/** With a word about what a directory has not said. */
+function seen(values: readonly string[], { unknown }: PersonFacts): string {
+  const silent = unknown ? [`incomplete: no response from the directory ${unknown.directory}`] : [];
+  return [...(values.length > 0 ? [values.join(', ')] : []), ...silent].join('; ');
+}
+
+/** Of the patterns, those that fit none of the values. */
+const idle = (asked: string | readonly string[], values: readonly string[], lists: NamedLists): string[] =>
+  [asked].flat().filter((pattern) => !values.some(compileAsked(pattern, 'text', lists)));
+
+const attribute: ConditionRow<AskedAttribute> = {
+  since: 2,
+  schema: z.strictObject({ of: z.enum(WHO), name: text, matches: patterns }),
+  test: ({ of, name, matches }, { lists }) => {
+    const test = compileAsked(matches, 'text', lists);
+    return (mail, recipient) => valuesOf(personOf(of, mail, recipient).attributes, name).some(test);
+  },
+  sees(mail, recipient, { of, name }) {
+    const person = personOf(of, mail, recipient);
+    return seen(valuesOf(person.attributes, name), person);
+  },
+  problems: ({ matches }, { lists }) => askedProblems(matches, 'text', lists),
+  doubts: ({ name, matches }, { lists }, people) => {
+    if (people === null) return [];
+    const values = valuesOf(people.attributes, name);
+    if (values.length === 0) return [`no user has the attribute '${name}'`];
+    return idle(matches, values, lists).map(
+      (pattern) => `no user's ${attributeName(name)} matches '${pattern}'`,
+    );
+  },
+  field: { type: 'attribute' },
+  begin: { of: 'sender', name: 'department', matches: '*' },
+};
+
+const group: ConditionRow<AskedGroup> = {
+  since: 2,
+  schema: z.strictObject({ of: z.enum(WHO), is: patterns }),
+  test: ({ of, is }, { lists }) => {
+    const test = compileAsked(is, 'text', lists);
+    return (mail, recipient) => personOf(of, mail, recipient).groups.some(test);
+  },
+  sees(mail, recipient, { of }) {
+    const person = personOf(of, mail, recipient);
+    return seen(person.groups, person);
+  },
+  problems: ({ is }, { lists }) => askedProblems(is, 'text', lists),
+  doubts: ({ is }, { lists }, people) =>
+    people === null
+      ? []
+      : idle(is, people.groups, lists).map((pattern) => `no user is in a group that matches '${pattern}'`),
+  field: { type: 'group' },
+  begin: { of: 'sender', is: '*' },
+};
+
+export const ABOUT_DIRECTORY = { attribute, group } as const;

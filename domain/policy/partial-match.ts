@@ -1,0 +1,46 @@
+/** What a condition answers when only some facts of a mail are known. Pure. */
+
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
+import type { Condition } from './condition.ts';
+import type { Answer } from './condition-kind.ts';
+import type { Direction } from './facts.ts';
+import { compileAsked, type NamedLists } from './named-lists.ts';
+
+/** What is absent may be anything. */
+export interface KnownFacts {
+  readonly direction?: Direction;
+  readonly recipient?: { readonly address: string; readonly lists: NamedLists };
+  /** All commands that the subject gives. */
+  readonly commands?: ReadonlySet<string>;
+}
+
+const sure = (holds: boolean): Answer => (holds ? 'always' : 'never');
+const OPPOSITE: Readonly<Record<Answer, Answer>> = { always: 'never', perhaps: 'perhaps', never: 'always' };
+
+/** A condition is asked about each address that its book forwards to. */
+const matchers = new WeakMap<NamedLists, Map<Condition, Matcher>>();
+
+export function knownAnswer(c: Condition, known: KnownFacts): Answer {
+  if ('always' in c) return 'always';
+  if ('not' in c) return OPPOSITE[knownAnswer(c.not, known)];
+  if ('all' in c) {
+    const answers = c.all.map((member) => knownAnswer(member, known));
+    if (answers.includes('never')) return 'never';
+    return answers.includes('perhaps') ? 'perhaps' : 'always';
+  }
+  if ('any' in c) {
+    const answers = c.any.map((member) => knownAnswer(member, known));
+    if (answers.includes('always')) return 'always';
+    return answers.includes('perhaps') ? 'perhaps' : 'never';
+  }
+  if ('direction' in c && known.direction) return sure(c.direction === known.direction);
+  if ('command' in c && known.commands) return sure(known.commands.has(c.command));
+  if ('recipient' in c && known.recipient) {
+    const { address, lists } = known.recipient;
+    const made = matchers.get(lists) ?? new Map<Condition, Matcher>();
+    const matches = made.get(c) ?? compileAsked(c.recipient, 'address', lists);
+    matchers.set(lists, made.set(c, matches));
+    return sure(matches(address));
+  }
+  return 'perhaps';
+}

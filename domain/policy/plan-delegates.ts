@@ -1,0 +1,64 @@
+/**
+ * Copies for those who read the mail of an absent colleague. Pure.
+ *
+ * A deputy gets what the absent one would read, protected for the deputy. Whatever stands against it, nothing is lost: the
+ * absent one gets the mail then.
+ */
+
+import type { CompiledRuleBook } from './compile.ts';
+import type { DeputyFacts, MailFacts, RecipientFacts } from './facts.ts';
+import type { Copy, RecipientPlan } from './plan.ts';
+import { planInDoubt } from './plan-uncertain.ts';
+import { type Reason, reason } from './reasons.ts';
+
+export interface DeputyView {
+  readonly book: CompiledRuleBook;
+  readonly mail: MailFacts;
+  readonly recipient: RecipientFacts;
+  readonly past: readonly string[];
+  /** As for `planRecipient`. */
+  readonly others?: ReadonlyMap<string, RecipientFacts>;
+}
+
+export function planDeputies(plan: RecipientPlan, view: DeputyView): RecipientPlan {
+  const { recipient } = view;
+  const { readers = [], alone = false } = recipient.absent ?? {};
+  const isOwn = (copy: Copy): boolean => copy.deliverTo === recipient.address;
+  if (readers.length === 0 || plan.end.kind !== 'delivered' || !plan.copies.some(isOwn)) return plan;
+  const reasons = [...plan.reasons];
+  const copies: Copy[] = [];
+  for (const deputy of readers) {
+    const { address } = deputy;
+    const result = copiesFor(deputy, view);
+    if (Array.isArray(result)) {
+      reasons.push(reason('step.delegateCopy', { address }));
+      copies.push(...result);
+    } else reasons.push(reason('step.noDelegateCopy', { address, cause: result }));
+  }
+  const kept = alone && copies.length > 0 ? plan.copies.filter((copy) => !isOwn(copy)) : plan.copies;
+  return { ...plan, copies: [...kept, ...copies], reasons };
+}
+
+/** Or why there is none. */
+function copiesFor(
+  deputy: DeputyFacts,
+  { book, mail, recipient, past, others }: DeputyView,
+): Copy[] | Reason {
+  if (!deputy.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity)))
+    return reason('cause.private');
+  if (deputy.isAddressed) return reason('cause.delegateIsRecipient');
+  const { possible, impossibleBecause, client } = deputy;
+  const { absent: _, client: __, ...same } = recipient;
+  const read: RecipientFacts = { ...same, possible, impossibleBecause, ...(client && { client }) };
+  const own = planInDoubt(book, mail, read, past, others);
+  if (own.end.kind !== 'delivered') return reason('cause.noDelegateKey');
+  const copies = own.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
+  const { asItCame, opened } = recipient.closed ?? { asItCame: false, opened: false };
+  const open = copies.filter(({ untouched, decrypt }) => !(decrypt && !untouched ? opened : asItCame));
+  if (open.length === 0) return reason('cause.onlyRecipientDecrypts');
+  return open.map((copy) => ({ ...copy, deliverTo: deputy.address, deputyFor: recipient.address }));
+}
+
+/** The labels that senders give to mail that is about a person, not about work. */
+export const isPersonal = (sensitivity: string | null): boolean =>
+  sensitivity === 'private' || sensitivity === 'personal';

@@ -1,0 +1,89 @@
+/**
+ * Subject commands that would take away a protection: with the command in its subject a mail would leave unencrypted, or pass a
+ * rule that would stop it. They are not obeyed then (obeyed-commands.ts). Senders know what to protect better than rules do, but not what need not be protected. Pure.
+ */
+import type { Pass } from './actions.ts';
+import { type Condition, commandsIn } from './condition.ts';
+import { knownAnswer } from './partial-match.ts';
+import type { Rule } from './rule.ts';
+import type { RuleBookProblem } from './schema-problems.ts';
+
+const NONE: ReadonlySet<string> = new Set();
+/** Commands are obeyed from inside only. */
+const FROM_INSIDE = ['outgoing', 'internal'] as const;
+
+export function loweredProtections(rules: readonly Rule[]): RuleBookProblem[] {
+  const commands = new Set(rules.flatMap(({ when }) => commandsIn(when)));
+  const told = new Map<string, RuleBookProblem>();
+  for (const command of commands)
+    for (const direction of FROM_INSIDE) {
+      const given = { direction, commands: new Set([command]) };
+      const without = { direction, commands: NONE };
+      for (const [index, rule] of rules.entries()) {
+        const protects = isProtective(rule);
+        const isTurnedOn =
+          knownAnswer(rule.when, without) === 'never' && knownAnswer(rule.when, given) !== 'never';
+        const isTurnedOff =
+          knownAnswer(rule.when, given) === 'never' && knownAnswer(rule.when, without) !== 'never';
+        if (protects ? !isTurnedOff : !isTurnedOn) continue;
+        // Who would decide in its place.
+        const other = nextRule(rules, index, protects ? given : without, !protects, rule);
+        if (!other) continue;
+        const [weak, strong] = protects ? [other, rule] : [rule, other];
+        const message = `the command '${command}' would remove protection and is ignored in that case: '${strong.name}' applies instead of '${weak.name}'`;
+        told.set(`${index} ${command}`, { path: `rules.${index}.when`, message });
+      }
+    }
+  return [...told.values()];
+}
+
+/** Behind `index`: the first rule that protects, or does not, up to the one that leaves no mail to the next. */
+function nextRule(
+  rules: readonly Rule[],
+  index: number,
+  known: Parameters<typeof knownAnswer>[1],
+  protects: boolean,
+  from: Rule,
+): Rule | null {
+  for (const rule of rules.slice(index + 1)) {
+    const answer = knownAnswer(rule.when, known);
+    if (answer === 'never' || excludes(from.when, rule.when)) continue;
+    if (isProtective(rule) === protects) return rule;
+    if (answer === 'always') return null;
+  }
+  return null;
+}
+
+/** The recipient never gets the mail unencrypted by it. */
+const isProtective = ({ passes, when }: Rule): boolean =>
+  passes.every((pass) => pass.deliverTo !== undefined || protects(pass)) || isEncryptedAlready(when);
+
+const protects = ({ actions }: Pass): boolean =>
+  actions.some(
+    (action) =>
+      ['hold', 'delete', 'backToSender'].includes(action.do) ||
+      (action.do === 'encrypt' && action.otherwise !== 'clear'),
+  );
+
+const isEncryptedAlready = (when: Condition): boolean =>
+  partsOf(when).some((part) => 'isEncrypted' in part && part.isEncrypted);
+
+/** Both ask for another value of the same thing. */
+function excludes(one: Condition, other: Condition): boolean {
+  const others = partsOf(other);
+  return partsOf(one).some((part) =>
+    others.some((second) => {
+      const [[kind, value] = [], [otherKind, otherValue] = []] = [
+        Object.entries(part),
+        Object.entries(second),
+      ].map(([entry]) => entry ?? []);
+      if ('not' in second && JSON.stringify(second.not) === JSON.stringify(part)) return true;
+      if ('not' in part && JSON.stringify(part.not) === JSON.stringify(second)) return true;
+      const isOfOne =
+        typeof value === 'boolean' || ['direction', 'priority', 'sensitivity'].includes(String(kind));
+      return kind === otherKind && isOfOne && value !== otherValue;
+    }),
+  );
+}
+
+const partsOf = (c: Condition): Condition[] => ('all' in c ? c.all.flatMap(partsOf) : [c]);

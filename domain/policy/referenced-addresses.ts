@@ -1,0 +1,36 @@
+/** People whom a rule names beside the recipients of a mail: who gets it too, and who is told of it. Pure. */
+import { parseMailbox } from '#domain/formats/address/address.ts';
+import type { Action } from './actions.ts';
+import { mayBeInDoubt, rulesInDoubt } from './candidate-rules.ts';
+import { type CompiledRuleBook, chooseRule } from './compile.ts';
+import type { MailFacts, RecipientFacts } from './facts.ts';
+
+type Naming = Extract<Action, { do: 'forward' | 'alert' }>;
+
+/** As facts are asked and mails are sent by; each once. */
+export function addressesIn(written: readonly string[]): string[] {
+  const canonical = written.map((text) => {
+    const parsed = parseMailbox(text);
+    return parsed.ok ? parsed.address.text : text;
+  });
+  return [...new Set(canonical)];
+}
+
+/** By the rule that decides about this recipient, or by each that may, while a directory has not said all about people. */
+export function othersNamed(
+  book: CompiledRuleBook,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  past: readonly string[],
+  words: readonly Naming['do'][] = ['forward', 'alert'],
+): string[] {
+  const rules = mayBeInDoubt(mail, recipient)
+    ? rulesInDoubt(book, mail, recipient, past).rules
+    : [chooseRule(book, mail, recipient, past)];
+  const actions = rules.flatMap((one) => one?.rule.passes.flatMap((pass) => pass.actions) ?? []);
+  return addressesIn(
+    actions.flatMap((action) =>
+      (action.do === 'forward' || action.do === 'alert') && words.includes(action.do) ? action.to : [],
+    ),
+  );
+}

@@ -1,0 +1,21 @@
+/** The groups of people that a rule book asks about, wherever in its conditions. */
+
+import type { Matcher } from '#domain/formats/patterns/pattern.ts';
+import type { Condition } from './condition.ts';
+import { compileAsked, namedLists } from './named-lists.ts';
+import type { RuleBook } from './rule-set.ts';
+
+export function groupsAsked({ rules, lists }: RuleBook): Matcher {
+  const named = namedLists(lists);
+  const tests = rules
+    .flatMap(({ when }) => groupsIn(when))
+    .map((asked) => compileAsked(asked, 'text', named));
+  return (group) => tests.some((test) => test(group));
+}
+
+function groupsIn(condition: Condition): (string | string[])[] {
+  if ('group' in condition) return [condition.group.is];
+  if ('not' in condition) return groupsIn(condition.not);
+  if ('all' in condition) return condition.all.flatMap(groupsIn);
+  return 'any' in condition ? condition.any.flatMap(groupsIn) : [];
+}

@@ -1,0 +1,167 @@
+/**
+ * Life of the rule book: a draft is saved as a whole, and published as a whole with a reason: now, or at a chosen time.
+ * A draft that waits for its time cannot be changed, so what comes into force is what was looked at and approved.
+ *
+ * Stream `policy/rule-book`, which decides for every organisation that has no book of its own; that one is
+ * `policy/rule-book/<organisation>`. A rule book that is wrong is never published, and never recorded as published by a bug:
+ * the decider reads it again.
+ */
+
+import { commandWord } from '#domain/formats/mime/subject.ts';
+import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
+import type { Action } from './actions.ts';
+import { CONDITION_KINDS, schemaOfCondition } from './condition.ts';
+import type { Rule } from './rule.ts';
+import { type RuleBook, readRuleBook } from './rule-set.ts';
+import { typoTarget } from './subject-commands.ts';
+
+export const RULE_BOOK_STREAM = 'policy/rule-book';
+
+/** Null: the book that all have in common. */
+export const ruleBookStream = (organisation: string | null): string =>
+  organisation === null ? RULE_BOOK_STREAM : `${RULE_BOOK_STREAM}/${organisation}`;
+
+/** That of all keys but the `OLD_KEYS`, of commands with several words, and of the newest actions and words of actions. */
+const NEW_WORDS = 2;
+/** That of webmail. */
+const WITH_WEBMAIL = 3;
+/** That of the commands `[secure]` and `~secure`. An older gateway would ignore them and send the message unencrypted. */
+const WITH_COMMAND_FORMS = 4;
+const NEW_ACTIONS: ReadonlySet<string> = new Set([
+  'attachKeys',
+  'forward',
+  'makeKeys',
+  'acknowledge',
+  'alert',
+] satisfies Action['do'][]);
+/** That of the newest word that this program knows. */
+export const RULE_BOOK_SCHEMA = Math.max(
+  WITH_COMMAND_FORMS,
+  ...Object.values(CONDITION_KINDS).map(({ since }) => since),
+);
+
+export type RuleBookCommand =
+  | { readonly type: 'SaveRuleBookDraft'; readonly book: RuleBook; readonly at: Instant }
+  | { readonly type: 'DiscardRuleBookDraft'; readonly at: Instant }
+  /** `seen`: when the draft that is meant was saved. */
+  | { readonly type: 'PublishRuleBookDraft'; readonly seen?: Instant | undefined; readonly at: Instant }
+  /** `from` null: it is an ordinary draft again. */
+  | {
+      readonly type: 'ScheduleRuleBookDraft';
+      readonly seen?: Instant | undefined;
+      readonly from: Instant | null;
+      readonly at: Instant;
+    }
+  | { readonly type: 'PublishRuleBookWhenDue'; readonly at: Instant }
+  /** The book before the present one is published again; a draft stays. */
+  | { readonly type: 'UndoRuleBook'; readonly at: Instant };
+
+export type RuleBookEvent =
+  | { readonly type: 'RuleBookDraftSaved'; readonly book: RuleBook; readonly at: Instant }
+  | { readonly type: 'RuleBookDraftDiscarded'; readonly at: Instant }
+  | { readonly type: 'RuleBookDraftScheduled'; readonly from: Instant | null; readonly at: Instant }
+  | { readonly type: 'RuleBookPublished'; readonly book: RuleBook; readonly at: Instant };
+
+export type RuleBookRefusal =
+  | 'malformed'
+  | 'no-draft'
+  | 'draft-changed'
+  | 'draft-is-scheduled'
+  | 'time-is-past'
+  | 'nothing-before';
+
+export interface RuleBookRecord {
+  readonly published: { readonly book: RuleBook; readonly at: Instant } | null;
+  readonly draft: { readonly book: RuleBook; readonly at: Instant; readonly from?: Instant | null } | null;
+  /** What was in force before; absent: nothing. */
+  readonly before?: RuleBook | undefined;
+}
+
+export const ruleBookDecider: Decider<RuleBookCommand, RuleBookEvent, RuleBookRecord, RuleBookRefusal> = {
+  zero: { published: null, draft: null },
+  decide,
+  evolve,
+  schemas: {
+    RuleBookDraftSaved: RULE_BOOK_SCHEMA,
+    RuleBookDraftDiscarded: 1,
+    RuleBookDraftScheduled: 1,
+    RuleBookPublished: RULE_BOOK_SCHEMA,
+  },
+  // A book without the newest words can be published while a cluster is being upgraded.
+  schemaOf: (event) => ('book' in event ? schemaOfBook(event.book) : 1),
+};
+
+/** Beside them each key of a book is new. */
+const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
+
+export function schemaOfBook(book: RuleBook): number {
+  const words = Object.values(book.commands).flat().map(commandWord);
+  if (words.some((word) => /^\[.+\]$/.test(word) || typoTarget(word) !== null)) return WITH_COMMAND_FORMS;
+  const isOld =
+    Object.entries(book).every(([key, value]) => value === undefined || OLD_KEYS.has(key)) &&
+    !Object.values(book.commands).some(Array.isArray);
+  return book.rules.reduce((schema, rule) => Math.max(schema, schemaOfRule(rule)), isOld ? 1 : NEW_WORDS);
+}
+
+function schemaOfRule({ when, passes }: Rule): number {
+  const actions = passes.flatMap((pass) => pass.actions);
+  const isNew = actions.some(
+    (action) =>
+      NEW_ACTIONS.has(action.do) ||
+      (action.do === 'encrypt' && action.to !== undefined) ||
+      (action.do === 'verify' && (action.tagSubject === 'problems' || action.inBody !== undefined)) ||
+      (action.do === 'sign' && (action.timeStamp !== undefined || action.as !== undefined)),
+  );
+  const hasWebmail = actions.some(
+    (action) => action.do === 'linkFiles' || (action.do === 'encrypt' && action.methods.includes('webmail')),
+  );
+  return Math.max(schemaOfCondition(when), isNew ? NEW_WORDS : 1, hasWebmail ? WITH_WEBMAIL : 1);
+}
+
+function decide(command: RuleBookCommand, record: RuleBookRecord): Decision<RuleBookEvent, RuleBookRefusal> {
+  const { draft } = record;
+  const { at } = command;
+  const from = draft?.from ?? null;
+  if (draft && 'seen' in command && (command.seen ?? draft.at) !== draft.at) return refuse('draft-changed');
+  switch (command.type) {
+    case 'SaveRuleBookDraft': {
+      if (from !== null) return refuse('draft-is-scheduled');
+      const read = readRuleBook(command.book);
+      if ('problems' in read) return refuse('malformed');
+      return accept({ type: 'RuleBookDraftSaved', book: read.book, at: command.at });
+    }
+    case 'DiscardRuleBookDraft':
+      return record.draft === null ? accept() : accept({ type: 'RuleBookDraftDiscarded', at: command.at });
+    case 'PublishRuleBookDraft':
+      if (record.draft === null) return refuse('no-draft');
+      return accept({ type: 'RuleBookPublished', book: record.draft.book, at: command.at });
+    case 'ScheduleRuleBookDraft':
+      if (draft === null) return refuse('no-draft');
+      if (command.from === from) return accept();
+      if (command.from !== null && command.from <= at) return refuse('time-is-past');
+      return accept({ type: 'RuleBookDraftScheduled', from: command.from, at });
+    case 'PublishRuleBookWhenDue':
+      return draft && from !== null && from <= at
+        ? accept({ type: 'RuleBookPublished', book: draft.book, at })
+        : accept();
+    case 'UndoRuleBook': {
+      if (!record.before) return refuse('nothing-before');
+      if (from !== null) return refuse('draft-is-scheduled');
+      const kept: RuleBookEvent[] = draft ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }] : [];
+      return accept({ type: 'RuleBookPublished', book: record.before, at }, ...kept);
+    }
+  }
+}
+
+function evolve(record: RuleBookRecord, event: RuleBookEvent): RuleBookRecord {
+  switch (event.type) {
+    case 'RuleBookDraftSaved':
+      return { ...record, draft: { book: event.book, at: event.at } };
+    case 'RuleBookDraftDiscarded':
+      return { ...record, draft: null };
+    case 'RuleBookDraftScheduled':
+      return { ...record, draft: record.draft && { ...record.draft, from: event.from } };
+    case 'RuleBookPublished':
+      return { published: { book: event.book, at: event.at }, draft: null, before: record.published?.book };
+  }
+}

@@ -1,0 +1,80 @@
+/** Three rule books to begin with. Bounces, incoming and internal mail are treated as by the rules of a new gateway. */
+import type { Action } from './actions.ts';
+import { DEFAULT_RULE_BOOK } from './default-rule-set.ts';
+import type { Rule } from './rule.ts';
+import type { RuleBook } from './rule-set.ts';
+
+export const READY_BOOKS = ['where-possible', 'board-and-hr', 'everything-or-pdf'] as const;
+export type ReadyBook = (typeof READY_BOOKS)[number];
+
+const OUTGOING = { direction: 'outgoing' } as const;
+const SIGN: Action = { do: 'sign', form: 'clear' };
+const IF_POSSIBLE: Action = {
+  do: 'encrypt',
+  methods: ['smime', 'openpgp'],
+  otherwise: 'clear',
+  headers: 'copied',
+};
+
+const always = (name: string, when: Rule['when']): Rule => ({
+  name,
+  when,
+  passes: [
+    {
+      actions: [
+        SIGN,
+        {
+          do: 'encrypt',
+          methods: ['smime', 'openpgp', 'pdf'],
+          otherwise: 'back-to-sender',
+          headers: 'copied',
+        },
+      ],
+    },
+  ],
+});
+
+const WHERE_POSSIBLE: readonly Rule[] = [
+  always('What senders mark with {secure}', { all: [OUTGOING, { command: 'secure' }] }),
+  {
+    name: 'Outgoing, encrypted where possible',
+    when: { all: [OUTGOING, { senderIsOurs: true }] },
+    passes: [{ actions: [SIGN, IF_POSSIBLE] }],
+  },
+  // As what a mailbox forwards: nobody here can sign it, and it must not come back for that.
+  { name: 'Outgoing from other senders', when: OUTGOING, passes: [{ actions: [IF_POSSIBLE] }] },
+];
+
+const SECURE_WORDS = ['secure', 'encrypt', 'sicher', 'verschlüsseln', 'veilig', 'versleutelen'];
+
+const MISTYPED: Rule = {
+  name: 'Bounce a mistyped {secure}',
+  when: { all: [OUTGOING, { command: 'mistyped' }] },
+  passes: [{ actions: [{ do: 'backToSender' }] }],
+};
+
+function withOutgoing(outgoing: readonly Rule[]): RuleBook {
+  return {
+    version: 1,
+    commands: { secure: [...SECURE_WORDS, ...SECURE_WORDS.map((word) => `[${word}]`)], mistyped: '~secure' },
+    rules: DEFAULT_RULE_BOOK.rules.flatMap((rule) =>
+      rule.name === 'Outgoing' ? [MISTYPED, ...outgoing] : [rule],
+    ),
+  };
+}
+
+/** `confidential`: for `board-and-hr`, the senders whose mail never leaves in clear, as patterns. */
+export function readyBook(name: ReadyBook, confidential: readonly string[] = []): RuleBook {
+  switch (name) {
+    case 'where-possible':
+      return withOutgoing(WHERE_POSSIBLE);
+    case 'board-and-hr': {
+      const first = always('Board and HR, always encrypted', {
+        all: [OUTGOING, { sender: 'list:board-and-hr' }],
+      });
+      return { lists: { 'board-and-hr': [...confidential] }, ...withOutgoing([first, ...WHERE_POSSIBLE]) };
+    }
+    case 'everything-or-pdf':
+      return withOutgoing([always('Outgoing, always encrypted', OUTGOING)]);
+  }
+}

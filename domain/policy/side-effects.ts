@@ -1,0 +1,44 @@
+/** What a rule asks for beside the copies of the mail, whatever becomes of them: notices, and keys. Pure. */
+
+import type { MailFacts, RecipientFacts, SignMethod } from './facts.ts';
+import { type Reason, reason } from './reasons.ts';
+import { addressesIn } from './referenced-addresses.ts';
+import type { Rule } from './rule.ts';
+
+export interface RuleAsks {
+  /** The sender is told what became of the mail. */
+  readonly acknowledge: boolean;
+  readonly alertTo: readonly string[];
+  /** Of people of ours. */
+  readonly makeKeys: readonly { readonly address: string; readonly kinds: readonly SignMethod[] }[];
+  /** Outsiders do not see the subject, so notices do not name it. */
+  readonly hidesSubject: boolean;
+}
+
+/** Null: nothing. */
+export function asksOf(
+  { passes }: Rule,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  reasons: Reason[],
+): RuleAsks | null {
+  const actions = passes.flatMap((pass) => pass.actions);
+  const acknowledge = actions.some((action) => action.do === 'acknowledge');
+  const alertTo = addressesIn(actions.flatMap((action) => (action.do === 'alert' ? action.to : [])));
+  const makeKeys = actions.flatMap((action) => {
+    if (action.do !== 'makeKeys') return [];
+    const address = action.for === 'sender' ? mail.author : recipient.isOurs ? recipient.address : null;
+    if (address !== null) reasons.push(reason('step.generateKeys', { address }));
+    else if (action.for === 'sender') reasons.push(reason('step.noKeysForSender'));
+    else reasons.push(reason('step.noKeysForRecipient', { address: recipient.address }));
+    return address === null ? [] : [{ address, kinds: action.kinds }];
+  });
+  const encrypts = actions.filter((action) => action.do === 'encrypt');
+  const hidesSubject =
+    encrypts.some(({ headers }) => headers === 'hidden') ||
+    (encrypts.length > 0 && recipient.form?.headers === 'hidden');
+  if (acknowledge) reasons.push(reason('step.acknowledged'));
+  if (alertTo.length > 0) reasons.push(reason('step.alerted', { addresses: alertTo }));
+  if (!acknowledge && !hidesSubject && alertTo.length + makeKeys.length === 0) return null;
+  return { acknowledge, alertTo, makeKeys, hidesSubject };
+}

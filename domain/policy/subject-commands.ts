@@ -1,0 +1,52 @@
+/** Which commands of a rule set a subject gives. Pure. */
+
+/** In the words of a command, `~secure` stands for any misspelling of the command `secure`. */
+const TYPO_OF = '~';
+
+/** The name of the command whose misspellings a word stands for; null for an ordinary word. */
+export const typoTarget = (word: string): string | null => (word.startsWith(TYPO_OF) ? word.slice(1) : null);
+
+export const isTypoCommand = (words: string | readonly string[]): boolean =>
+  [words].flat().some((word) => typoTarget(word) !== null);
+
+/** `words`: the `markedWords` of the subject, if the sender may give commands. */
+export function commandsGiven(
+  words: readonly string[],
+  commands: Readonly<Record<string, readonly string[]>>,
+): Set<string> {
+  if (words.length === 0) return new Set();
+  const written = new Set(words);
+  const defined = new Set(Object.values(commands).flat());
+  const unknown = [...written].filter((word) => !defined.has(word));
+  const isMistyped = (name: string | null): boolean => {
+    const correct = name !== null && Object.hasOwn(commands, name) ? (commands[name] ?? []) : [];
+    if (correct.some((word) => written.has(word))) return false;
+    return unknown.some((word) => correct.some((meant) => isNearMiss(word, meant)));
+  };
+  const given = Object.entries(commands).filter(([, meant]) =>
+    meant.some((word) => written.has(word) || isMistyped(typoTarget(word))),
+  );
+  return new Set(given.map(([command]) => command));
+}
+
+/**
+ * Both as `markedWords` returns them. Square brackets never count: mailing lists and ticket systems put their own tags there.
+ * A word with `=` belongs to a command that takes a value.
+ */
+function isNearMiss(written: string, command: string): boolean {
+  if (written.startsWith('[') || command.startsWith('[') || written.includes('=')) return false;
+  const word = written.replace(/^\{/, '');
+  if (command.length < 4) return word === command;
+  // As {encryption}, {secure!} and {send secure}.
+  if (word.split(' ').some((one) => one.startsWith(command) && !one.includes('_'))) return true;
+  return isWithin(command.length < 6 ? 1 : 2, word, command);
+}
+
+/** Damerau-Levenshtein: an edit inserts, deletes or replaces a letter, or swaps two adjacent ones. */
+function isWithin(edits: number, a: string, b: string): boolean {
+  if (a === b) return true;
+  if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;
+  if (a[0] === b[0]) return isWithin(edits, a.slice(1), b.slice(1));
+  const after = (inA: number, inB: number): boolean => isWithin(edits - 1, a.slice(inA), b.slice(inB));
+  return after(1, 0) || after(0, 1) || after(1, 1) || (a[0] === b[1] && a[1] === b[0] && after(2, 2));
+}

@@ -1,0 +1,158 @@
+/**
+ * Tracks this gateway's alerts, keeps their history and notifies the channels. Each gateway sends its own alerts; cluster-wide alerts
+ * are sent by the gateway that holds the lock `alarms`.
+ *
+ * The history is a local file rather than events, because most alerts matter when the event log is read-only.
+ */
+import { join } from 'node:path';
+import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type AlarmMessage, alarmMessage, testMessage } from './alert-messages.ts';
+import { alarmCouriers, type CourierParts, obstacleOf } from './alert-senders.ts';
+import {
+  type AlarmNotice,
+  type AlarmRecord,
+  alarmBook,
+  dueNotices,
+  keyOf,
+  markOwed,
+  markTold,
+  observe,
+  recordsSchema,
+} from './alert-state.ts';
+
+const AT_ONCE = 12; // Fits the size limit of `fetch` even with the longest texts. The rest follows on the next poll.
+const AGAIN_MS_MAX = 15 * 60_000; // The retry delay equals the time since the first failure, so it doubles up to this limit.
+
+export interface WatchParts extends CourierParts {
+  readonly log: Log;
+  leads(): Promise<boolean>;
+}
+
+/** A channel's delivery state on this gateway since `web` started. */
+export interface ChannelHealth {
+  readonly sentAtMs: number | null;
+  readonly failure: { readonly sinceMs: number; readonly lastMs: number; readonly problem: string } | null;
+}
+
+export interface AlarmWatch {
+  look(alarms: readonly ToldAlarm[]): Promise<void>;
+  /** Returns the error, or null if the test was sent. */
+  test(channel: AlarmChannel): Promise<string | null>;
+  health(channel: AlarmChannel): ChannelHealth;
+  /** Oldest first. */
+  history(): readonly AlarmRecord[];
+}
+
+export function alarmWatch(parts: WatchParts): AlarmWatch {
+  const { settings, models, log, nowMs } = parts;
+  const file = historyFile(parts);
+  const book = alarmBook(file.read());
+  const couriers = alarmCouriers(parts);
+  const { health, note } = channelHealths(parts);
+
+  async function attempt(channel: AlarmChannel, messages: readonly AlarmMessage[]): Promise<string | null> {
+    const obstacle = obstacleOf(parts, channel);
+    if (obstacle !== null) return obstacle;
+    const problem = await couriers.carry(channel, messages).then(() => null, problemOf);
+    note(channel, problem);
+    return problem;
+  }
+
+  async function tell(channel: AlarmChannel, due: readonly AlarmNotice[]): Promise<void> {
+    markOwed(due, channel.name);
+    const { failure } = health(channel);
+    // Queueing an email puts no load on another server, so it is retried on every poll.
+    const waitMs =
+      failure === null || channel.kind === 'mail'
+        ? 0
+        : Math.min(failure.lastMs - failure.sinceMs, AGAIN_MS_MAX);
+    if (due.length === 0 || (failure !== null && nowMs() < failure.lastMs + waitMs)) return;
+    const notices = due.slice(0, AT_ONCE);
+    const messages = notices.map(({ event, record }) => alarmMessage(event, record, settings));
+    if ((await attempt(channel, messages)) === null) markTold(notices, channel.name, nowMs());
+  }
+
+  return {
+    async look(alarms) {
+      for (const { alarm, endedAtMs } of observe(book, alarms, nowMs(), settings.alarms)) {
+        const facts = { alarm: alarm.code, severity: alarm.severity };
+        if (endedAtMs === null) log.warn(facts, 'alert raised');
+        else log.info(facts, 'alert resolved');
+      }
+      const channels = models.alarmChannels.all();
+      const due = channels.map((channel) => dueNotices(book, channel, nowMs(), settings.alarms));
+      const isShared = ({ event, record }: AlarmNotice): boolean =>
+        record.alarm.of === 'cluster' && event !== 'ended';
+      // Null if the lock holder is unknown. Every gateway then sends critical alerts: twice is better than never.
+      const leads = due.flat().some(isShared) && (await parts.leads().catch(() => null));
+      const isOurs = (notice: AlarmNotice): boolean =>
+        !isShared(notice) || (leads ?? notice.record.alarm.severity === 'red');
+      await Promise.all(channels.map((channel, index) => tell(channel, due[index]?.filter(isOurs) ?? [])));
+      for (const { told } of book.records)
+        for (const name of Object.keys(told))
+          if (!channels.some((one) => one.name === name)) delete told[name];
+      file.write(book.records);
+      await couriers.prepare(channels);
+    },
+    test: (channel) => attempt(channel, [testMessage(channel.name, settings, nowMs())]),
+    health,
+    history: () => book.records,
+  };
+}
+
+/** Keyed by the read model's channel object, so editing a channel resets its state. */
+function channelHealths(parts: WatchParts) {
+  const { log, nowMs } = parts;
+  const tried = new WeakMap<AlarmChannel, ChannelHealth>();
+  const blockedSince = new WeakMap<AlarmChannel, number>();
+  const lastOf = (channel: AlarmChannel): ChannelHealth =>
+    tried.get(channel) ?? { sentAtMs: null, failure: null };
+  return {
+    /** A configuration problem counts from when it is first seen, not from the first alert that it blocks. */
+    health(channel: AlarmChannel): ChannelHealth {
+      const problem = obstacleOf(parts, channel);
+      if (problem === null) {
+        blockedSince.delete(channel);
+        return lastOf(channel);
+      }
+      const sinceMs = blockedSince.get(channel) ?? nowMs();
+      blockedSince.set(channel, sinceMs);
+      return { ...lastOf(channel), failure: { sinceMs, lastMs: sinceMs, problem } };
+    },
+    /** Records the result of a delivery attempt. */
+    note(channel: AlarmChannel, problem: string | null): void {
+      const { sentAtMs, failure } = lastOf(channel);
+      const lastMs = nowMs();
+      if (problem === null) return void tried.set(channel, { sentAtMs: lastMs, failure: null });
+      tried.set(channel, { sentAtMs, failure: { sinceMs: failure?.sinceMs ?? lastMs, lastMs, problem } });
+      if (problem !== failure?.problem) log.warn({ channel: channel.name, problem }, 'cannot send alerts');
+    },
+  };
+}
+
+const problemOf = (error: Error & { code?: string }): string =>
+  error.message || (error.code ?? 'no connection');
+
+function historyFile({ layout, log }: Pick<WatchParts, 'layout' | 'log'>) {
+  const path = join(layout.web, 'alarms.json');
+  let written = '[]';
+  return {
+    read: (): AlarmRecord[] => readSaved(path, recordsSchema) ?? [],
+    write(records: readonly AlarmRecord[]): void {
+      // An active alert's parameters, such as free space, change on every poll. They are saved with its next state change.
+      const states = JSON.stringify(
+        records.map(({ alarm, ...state }) => [keyOf(alarm), alarm.severity, state]),
+      );
+      try {
+        if (states !== written) writeDurable(path, JSON.stringify(records));
+        written = states;
+      } catch (error) {
+        log.error({ error: (error as Error).message }, 'cannot save the alert history'); // Not fatal: a full disk must still be reported.
+      }
+    },
+  };
+}

@@ -1,0 +1,124 @@
+/**
+ * Sends alert notifications to a channel: as a queued email, as a signed webhook request through `fetch`, or to a syslog server.
+ *
+ * Errors: rejects with a message for the operator, which contains neither the secret nor the path of a webhook.
+ * See:    https://www.standardwebhooks.com for the three header fields.
+ */
+import { createHash, createHmac } from 'node:crypto';
+import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
+import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
+import { type MailParts, sendAlarmMail } from './alert-emails.ts';
+import { type AlarmMessage, headline, linesOf } from './alert-messages.ts';
+
+const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 }; // The response body is ignored.
+const BASE64_SECRET = 'whsec_';
+const SYSLOG_SEVERITIES = { red: 2, amber: 4, calm: 5 } as const; // Critical, warning, notice.
+
+export interface CourierParts extends MailParts, Pick<ServiceDeps, 'keys'> {
+  readonly fetch: Pick<FetchPort, 'post'>;
+}
+
+export interface Webhook {
+  readonly url: string;
+  /** Null: requests are not signed. */
+  readonly secret: string | null;
+  /** PEM: the CAs that the server's certificate must be from. Absent: the built-in ones. */
+  readonly trust?: string | undefined;
+}
+
+export interface AlarmCouriers {
+  /** Decrypts the webhook secrets in advance, so that a failure of the `keys` process can be reported too. Never rejects. */
+  prepare(channels: readonly AlarmChannel[]): Promise<void>;
+  carry(channel: AlarmChannel, messages: readonly AlarmMessage[]): Promise<void>;
+}
+
+export async function openWebhook({ keys }: Pick<ServiceDeps, 'keys'>, token: string): Promise<Webhook> {
+  const octets = await keys.openToken({ purpose: 'server-password', token });
+  return JSON.parse(Buffer.from(octets).toString('utf8')) as Webhook;
+}
+
+/** Why the channel cannot be used, or null. Alert emails are unencrypted, so they go to internal domains only. */
+export function obstacleOf({ models }: CourierParts, { kind, target }: AlarmChannel): string | null {
+  if (kind !== 'mail' || models.people.domainOf(target) !== null) return null;
+  return `the mail domain of ${target} was removed; add it again or change the channel's address`;
+}
+
+export function alarmCouriers(parts: CourierParts): AlarmCouriers {
+  const opened = new Map<string, Webhook>();
+  async function webhookOf(token: string): Promise<Webhook> {
+    const webhook = opened.get(token) ?? (await openWebhook(parts, token));
+    opened.set(token, webhook);
+    return webhook;
+  }
+  return {
+    async prepare(channels) {
+      const tokens = channels.flatMap(({ sealed }) => sealed ?? []);
+      for (const token of opened.keys()) if (!tokens.includes(token)) opened.delete(token);
+      await Promise.allSettled(tokens.map(webhookOf));
+    },
+    async carry({ kind, target, sealed }, messages) {
+      if (kind === 'webhook') return post(parts, await webhookOf(sealed ?? ''), messages);
+      if (kind === 'syslog') return toSyslog(parts, target, messages);
+      return sendAlarmMail(parts, { to: target, subject: headline(messages), lines: linesOf(messages) });
+    },
+  };
+}
+
+async function post(
+  { fetch, nowMs }: CourierParts,
+  { url, secret, trust }: Webhook,
+  alarms: readonly AlarmMessage[],
+): Promise<void> {
+  const body = Buffer.from(JSON.stringify({ text: linesOf(alarms).join('\n').trimEnd(), alarms }));
+  const timestamp = String(Math.floor(nowMs() / 1000));
+  // A retry keeps its ID. A reminder repeats the previous body but needs a new ID.
+  const once = alarms.some(({ event }) => event === 'reminder') ? timestamp : '';
+  const id = `msg_${createHash('sha256').update(body).update(once).digest('hex').slice(0, 32)}`;
+  const headers = {
+    'content-type': 'application/json',
+    'webhook-id': id,
+    'webhook-timestamp': timestamp,
+    ...(secret !== null && { 'webhook-signature': signature(secret, `${id}.${timestamp}.`, body) }),
+  };
+  const end = await fetch.post({ url, body, headers, trust, ...WEBHOOK_LIMITS });
+  if (end.kind === 'ok') return;
+  if (isUnknownCa(end.code))
+    throw new Error(`${end.detail}; if it is from your own CA, name that CA (--trust)`);
+  const hint =
+    end.kind === 'refused' ? '; a server on a private network must be listed in fetch.allowPrivate' : '';
+  throw new Error(`${end.detail}${hint}`);
+}
+
+function signature(secret: string, before: string, body: Buffer): string {
+  const key = secret.startsWith(BASE64_SECRET)
+    ? Buffer.from(secret.slice(BASE64_SECRET.length), 'base64')
+    : secret;
+  return `v1,${createHmac('sha256', key).update(before).update(body).digest('base64')}`;
+}
+
+async function toSyslog(
+  { settings, nowMs }: CourierParts,
+  target: string,
+  messages: readonly AlarmMessage[],
+): Promise<void> {
+  const address = syslogAddress(target);
+  if (address === null) throw new Error(`${target} is not a valid syslog address`);
+  const link = await openSyslog(address, settings);
+  try {
+    await link.send(
+      messages.map((message) => ({
+        severity: SYSLOG_SEVERITIES[['ended', 'test'].includes(message.event) ? 'calm' : message.severity],
+        atMs: nowMs(),
+        kind: 'alarm',
+        text: JSON.stringify(message),
+      })),
+    );
+    await link.end();
+  } finally {
+    link.destroy();
+  }
+}

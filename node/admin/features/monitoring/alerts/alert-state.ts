@@ -1,0 +1,158 @@
+/**
+ * The life cycle of one gateway's alerts: an alert is raised once it has been active for a while, and resolved once it has been absent
+ * for a while. Also tracks which notifications each channel is due. Pure, except that it mutates the state it is given.
+ *
+ * Notifications are derived from the state rather than queued, so a failed one is simply due again and a restart repeats none.
+ */
+import { z } from 'zod';
+import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
+import type { AlarmCode, ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+
+const HISTORY_KEPT_MS = 90 * 86_400_000; // Long enough to spot recurring problems.
+
+const ENDED_KEPT = 500; // The admin UI loads the whole history at once.
+
+const severity = z.enum(['red', 'amber']);
+const recordSchema = z.object({
+  /** As last seen. */
+  alarm: z.object({
+    code: z.string(),
+    severity,
+    facts: z.record(z.string(), z.union([z.string(), z.number()])),
+    sentence: z.string(),
+    page: z.string(),
+    of: z.enum(['gateway', 'cluster']),
+  }),
+  sinceMs: z.number(),
+  /** When it was first absent; null until it is resolved. */
+  endedAtMs: z.number().nullable(),
+  /** The last notification by channel name; null if one is pending. Deleted once the channel is notified of the resolution. */
+  told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()),
+});
+export type AlarmRecord = z.infer<typeof recordSchema>;
+
+/** The saved history, oldest first. */
+export const recordsSchema = z.array(recordSchema);
+
+export interface AlarmBook {
+  records: AlarmRecord[];
+  /** By key: when an alert that is not yet raised was first seen. */
+  readonly seenSince: Map<string, number>;
+  /** By key: when a raised alert was first absent. */
+  readonly goneSince: Map<string, number>;
+}
+
+export interface AlarmNotice {
+  readonly event: 'raised' | 'reminder' | 'ended';
+  readonly record: AlarmRecord;
+}
+
+type Patience = Settings['alarms'];
+
+export const alarmBook = (records: AlarmRecord[]): AlarmBook => ({
+  records,
+  seenSince: new Map(),
+  goneSince: new Map(),
+});
+
+export const keyOf = ({ code, facts }: Pick<ToldAlarm, 'code' | 'facts'>): string =>
+  `${code} ${facts.name ?? facts.place ?? ''}`.trimEnd();
+
+/** These hide other alerts, whose absence must not be taken for a resolution. */
+const BLINDING = ['log-unreachable', 'alarms-unknown'];
+
+/** In order of severity. A gateway reports only the most severe of these, so one that a later entry replaces is not resolved. */
+const WORSENING: readonly string[] = [
+  'witness-gone',
+  'gateway-gone',
+  'one-copy',
+  'no-second-copy',
+  'pair-apart',
+  'no-majority',
+  'cut-off',
+  'log-not-writable',
+  'superseded',
+  'log-damaged',
+] satisfies AlarmCode[];
+
+function isHidden({ code }: Pick<ToldAlarm, 'code'>, by: readonly ToldAlarm[]): boolean {
+  const rank = WORSENING.indexOf(code);
+  return rank >= 0 && by.some((other) => WORSENING.indexOf(other.code) > rank);
+}
+
+/** Applies the currently active alerts. Returns the records that were raised or resolved. */
+export function observe(
+  book: AlarmBook,
+  alarms: readonly ToldAlarm[],
+  nowMs: number,
+  patience: Patience,
+): AlarmRecord[] {
+  const { seenSince, goneSince } = book;
+  const now = new Map<string, ToldAlarm>();
+  for (const alarm of alarms) if (!now.has(keyOf(alarm))) now.set(keyOf(alarm), alarm); // The most severe comes first.
+  const isBlind = alarms.some(({ code }) => BLINDING.includes(code));
+  const changed: AlarmRecord[] = [];
+  for (const key of seenSince.keys()) if (!now.has(key)) seenSince.delete(key);
+  for (const record of book.records.filter(({ endedAtMs }) => endedAtMs === null)) {
+    const key = keyOf(record.alarm);
+    const seen = now.get(key);
+    now.delete(key);
+    record.alarm = seen ?? record.alarm;
+    const goneMs = goneSince.get(key) ?? nowMs;
+    if (seen || isBlind || isHidden(record.alarm, alarms)) goneSince.delete(key);
+    else if (nowMs - goneMs < patience.endAfterMs) goneSince.set(key, goneMs);
+    else {
+      goneSince.delete(key);
+      record.endedAtMs = goneMs;
+      changed.push(record);
+    }
+  }
+  for (const [key, alarm] of now) {
+    const sinceMs = seenSince.get(key) ?? nowMs;
+    seenSince.set(key, sinceMs);
+    if (!alarm.isUrgent && nowMs - sinceMs < patience.raiseAfterMs) continue;
+    seenSince.delete(key);
+    const record = { alarm, sinceMs, endedAtMs: null, told: {} };
+    book.records.push(record);
+    changed.push(record);
+  }
+  // Alert texts contain addresses, so they expire like message traces.
+  const ended = book.records.filter(
+    ({ endedAtMs }) => endedAtMs !== null && endedAtMs > nowMs - HISTORY_KEPT_MS,
+  );
+  const kept = new Set(ended.slice(-ENDED_KEPT));
+  book.records = book.records.filter((record) => record.endedAtMs === null || kept.has(record));
+  return changed;
+}
+
+/** The channel's outstanding notifications. The gateway that reported an alert, or tried to, also reports its resolution. */
+export function dueNotices(
+  book: AlarmBook,
+  { name, least }: Pick<AlarmChannel, 'name' | 'least'>,
+  nowMs: number,
+  { remindAfterMs }: Patience,
+): AlarmNotice[] {
+  return book.records.flatMap((record): AlarmNotice[] => {
+    const { alarm, endedAtMs } = record;
+    const told = Object.hasOwn(record.told, name) ? record.told[name] : undefined;
+    if (endedAtMs !== null) return told === undefined ? [] : [{ event: 'ended', record }];
+    if (least === 'red' && alarm.severity !== 'red') return [];
+    if (!told || (told.severity === 'amber' && alarm.severity === 'red'))
+      return [{ event: 'raised', record }];
+    const isTime = remindAfterMs > 0 && nowMs - told.atMs >= remindAfterMs;
+    return isTime && !book.goneSince.has(keyOf(alarm)) ? [{ event: 'reminder', record }] : [];
+  });
+}
+
+/** Call before sending, so that the channel still hears of an alert that is resolved while the channel is failing. */
+export function markOwed(notices: readonly AlarmNotice[], channel: string): void {
+  for (const { record } of notices) if (!Object.hasOwn(record.told, channel)) record.told[channel] = null;
+}
+
+export function markTold(notices: readonly AlarmNotice[], channel: string, atMs: number): void {
+  for (const { event, record } of notices) {
+    if (event === 'ended') delete record.told[channel];
+    else record.told[channel] = { atMs, severity: record.alarm.severity };
+  }
+}

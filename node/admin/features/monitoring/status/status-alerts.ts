@@ -1,0 +1,138 @@
+/** Derives alerts from the gateway's status. Pure. */
+
+import { seatsConcern } from '#domain/users/seats.ts';
+import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
+import { createAlert, type ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { needOf } from '#node/host/supervisor/process-table.ts';
+import type { GatewayStatus } from './status-types.ts';
+import { webmailAlarms } from './webmail-alerts.ts';
+
+const MEGABYTE = 1024 * 1024;
+const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.
+const QUEUE_OLD_MS = 60 * 60_000; // Longer than greylisting lasts (RFC 6647 §5).
+
+/** Cluster conditions that are also alert codes; `changes-stopped` is reported as `log-not-writable`. */
+type ClusterAlarm = Exclude<ClusterCondition, 'well' | 'alone' | 'changes-stopped'>;
+
+const CLUSTER_SEVERITY: Readonly<Record<ClusterAlarm, ToldAlarm['severity']>> = {
+  'gateway-gone': 'amber',
+  'witness-gone': 'amber',
+  'one-copy': 'amber',
+  'no-second-copy': 'red',
+  'pair-apart': 'red',
+  'no-majority': 'red',
+  'cut-off': 'red',
+  superseded: 'red',
+};
+
+const isAlarm = (word: ClusterCondition): word is ClusterAlarm => Object.hasOwn(CLUSTER_SEVERITY, word);
+
+/** Critical ones first. */
+export function alarmsOf(status: GatewayStatus, nowMs: number): ToldAlarm[] {
+  const alarms: ToldAlarm[] = [];
+  const alarm = (...args: Parameters<typeof createAlert>): void => void alarms.push(createAlert(...args));
+  for (const { name, state, detail } of status.processes) {
+    if (state === 'down') {
+      alarm(needOf(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
+    } else if (state === 'starting') alarm('amber', 'process-starting', { name });
+  }
+  if (status.hsm !== null && status.hsm !== 'ready') alarm('red', 'hsm-not-ready', { state: status.hsm });
+  for (const { place, problem } of status.ignoredSettings)
+    alarm('amber', 'setting-ignored', { place, problem });
+  const { log, spool, queue, cluster } = status;
+  if (log === null) alarm('red', 'log-unreachable');
+  else if (log.damagedAt !== null) alarm('red', 'log-damaged', { position: log.damagedAt });
+  else if (cluster !== null && isAlarm(cluster.condition)) {
+    const names = cluster.members.filter(({ alive }) => alive === false).map(({ name }) => name);
+    const facts = { names: names.join(', '), reason: log.reason };
+    alarm(CLUSTER_SEVERITY[cluster.condition], cluster.condition, facts);
+  } else if (!log.writable) alarm('red', 'log-not-writable', { reason: log.reason });
+  if (log !== null && log.notice !== '') alarm('amber', 'log-notice', { notice: log.notice });
+  for (const { name, twinHosts } of cluster?.members ?? []) {
+    if (twinHosts.length > 0) alarm('red', 'gateway-twice', { name, hosts: twinHosts.join(', ') });
+  }
+  if (cluster && cluster.engineFault !== '') alarm('amber', 'engine-down', { reason: cluster.engineFault });
+  if (cluster?.room?.isLarge) {
+    const { bytes, quotaBytes, heldBy } = cluster.room;
+    const [megabytes = 0, quota = 0] = [bytes, quotaBytes].map((size) => Math.round(size / MEGABYTE));
+    alarm('amber', 'engine-large', { megabytes, quota, heldBy });
+  }
+  if (spool.freeBytes < Math.max(FREE_BYTES_WARN, 2 * spool.freeBytesMin)) {
+    alarm(isFull(status) ? 'red' : 'amber', 'spool-nearly-full', {
+      megabytes: Math.floor(spool.freeBytes / MEGABYTE),
+    });
+  }
+  if (spool.damaged > 0) alarm('red', 'mails-damaged', { count: spool.damaged });
+  if (spool.undecided > 0) alarm('amber', 'mails-held', { count: spool.undecided });
+  if (status.undecidedKeys.count > 0) alarm('amber', 'keys-undecided', status.undecidedKeys);
+  if (status.cloudDoubt) {
+    const { server, problem } = status.cloudDoubt;
+    alarm('amber', 'cloud-not-proven', { server, problem });
+  }
+  if (status.ending) {
+    const { count, name, endsAtMs } = status.ending;
+    const severity = endsAtMs < nowMs ? 'red' : 'amber';
+    const day = new Date(endsAtMs).toISOString().slice(0, 10);
+    const alert = createAlert(severity, 'certificate-ending', { count, what: name, day });
+    // A TLS server's certificate is named after its setting, and is replaced on another page.
+    alarms.push(name.endsWith('.tlsCertificate') ? { ...alert, page: '/system/certificates' } : alert);
+  }
+  if (status.approvalsWaiting > 0) alarm('amber', 'approvals-waiting', { count: status.approvalsWaiting });
+  const seats = seatsConcern(status.seats);
+  if (seats !== null) {
+    const { taken, limit } = status.seats;
+    alarm('amber', seats === 'exceeded' ? 'seats-exceeded' : 'seats-nearly-taken', {
+      taken,
+      limit: limit ?? 0,
+    });
+  }
+  for (const { code, ...facts } of status.directories)
+    alarm(code === 'directory-stale' ? 'red' : 'amber', code, { ...facts });
+  for (const { code, name, untilMs } of status.authorities) {
+    alarm('amber', code, { name, day: new Date(untilMs).toISOString().slice(0, 10) });
+  }
+  if (queue.oldestMs !== null && nowMs - queue.oldestMs > QUEUE_OLD_MS) {
+    alarm('amber', 'queue-stuck', {
+      count: queue.waiting,
+      hours: Math.floor((nowMs - queue.oldestMs) / 3_600_000),
+    });
+  }
+  for (const { reason, mails } of status.line.waits) {
+    alarm('amber', 'mails-waiting', { count: mails, reason });
+  }
+  if (status.line.facts > 0) alarm('amber', 'facts-waiting', { count: status.line.facts });
+  const { copies } = status;
+  // A removed gateway cannot know which of its messages the others have taken over.
+  if (copies && copies.unmirrored > 0 && status.cluster?.condition !== 'superseded')
+    alarm('amber', 'mails-uncopied', { count: copies.unmirrored });
+  if (copies?.returning) alarm('amber', 'spool-returning');
+  if (copies?.leaving) alarm('amber', 'gateway-leaving');
+  if (copies && copies.possibleDoubles > 0) {
+    alarm('amber', 'possible-doubles', { count: copies.possibleDoubles });
+  }
+  if (status.webmail) alarms.push(...webmailAlarms(status.webmail, nowMs));
+  return alarms.sort(criticalFirst);
+}
+
+/** Includes the alerts that features have reported. Critical ones first. */
+export const toldAlarms = (status: GatewayStatus, nowMs: number): ToldAlarm[] =>
+  [...alarmsOf(status, nowMs), ...status.topicAlarms].sort(criticalFirst);
+
+const criticalFirst = (a: ToldAlarm, b: ToldAlarm): number =>
+  Number(a.severity === 'amber') - Number(b.severity === 'amber');
+
+/** Senders get 452. */
+const isFull = ({ spool }: GatewayStatus): boolean => spool.freeBytes < spool.freeBytesMin;
+
+/** Whether the gateway accepts and processes mail, for load balancers. It does so without a quorum too, using the last known policy. */
+export function isReady(status: GatewayStatus): boolean {
+  const up = status.processes
+    .filter(({ name }) => needOf(name) === 'accept')
+    .every((p) => p.state === 'ready');
+  const { cluster, copies } = status;
+  if (cluster?.condition === 'no-second-copy' || cluster?.condition === 'cut-off') return false;
+  if (status.topicAlarms.some(({ code }) => code === 'gateway-draining' || code === 'gateway-stopped'))
+    return false;
+  if (copies?.leaving || copies?.refusing || isFull(status)) return false;
+  return up && status.log !== null && status.log.damagedAt === null;
+}

@@ -1,0 +1,39 @@
+/** Derives alerts from the health of the webmail servers. Pure. */
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { createAlert, type ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import type { WebmailHealth } from './webmail-health.ts';
+
+const MEGABYTE = 1024 * 1024;
+const GRACE_MS = 3 * MINUTE_MS; // Longer than a reboot.
+const EXPIRY_WARNING_MS = 14 * 24 * 60 * MINUTE_MS; // An automatic renewal has happened by then.
+const FREE_BYTES_WARN = 1024 * MEGABYTE;
+
+export function webmailAlarms({ servers, mails, refusedPosts }: WebmailHealth, nowMs: number): ToldAlarm[] {
+  const minutesSince = (atMs: number): number => Math.floor((nowMs - atMs) / MINUTE_MS);
+  // One working server is enough to deliver and read messages.
+  const severity = servers.some(({ problem }) => problem === null) ? 'amber' : 'red';
+  const alerts = servers.flatMap(({ name, problem, counts, behindSinceMs }): ToldAlarm[] => {
+    if (problem?.kind === 'another' || problem?.kind === 'unknown')
+      return [createAlert(severity, 'webmail-strange', { name })];
+    if (problem?.kind === 'damaged') return [createAlert(severity, 'webmail-damaged', { name })];
+    if (problem && problem.kind !== 'full') {
+      if (nowMs - problem.sinceMs < GRACE_MS) return [];
+      return [createAlert(severity, 'webmail-away', { name, minutes: minutesSince(problem.sinceMs), mails })];
+    }
+    const found: ToldAlarm[] = [];
+    if (problem || (counts && counts.freeBytes < Math.max(FREE_BYTES_WARN, 2 * counts.freeBytesMin))) {
+      const megabytes = Math.floor((counts?.freeBytes ?? 0) / MEGABYTE);
+      found.push(createAlert(severity, 'webmail-full', { name, megabytes }));
+    }
+    const expiresAtMs = counts?.pageEndsAtMs ?? Number.POSITIVE_INFINITY;
+    if (expiresAtMs - nowMs < EXPIRY_WARNING_MS) {
+      const day = new Date(expiresAtMs).toISOString().slice(0, 10);
+      found.push(createAlert(expiresAtMs < nowMs ? 'red' : 'amber', 'webmail-certificate', { name, day }));
+    }
+    if (behindSinceMs !== null && nowMs - behindSinceMs >= GRACE_MS)
+      found.push(createAlert('amber', 'webmail-behind', { name, minutes: minutesSince(behindSinceMs) }));
+    return found;
+  });
+  if (refusedPosts > 0) alerts.push(createAlert('amber', 'webmail-answers', { count: refusedPosts }));
+  return alerts;
+}

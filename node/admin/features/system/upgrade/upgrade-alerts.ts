@@ -1,0 +1,16 @@
+/** The alert for an upgrade that has stopped on an error. */
+
+import { turnOf } from '#domain/cluster/upgrade.ts';
+import type { AlarmSource } from '#node/admin/server/api/alert-source.ts';
+import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export const upgradeAlarms =
+  (models: Pick<ReadModels, 'upgrade'>): AlarmSource =>
+  () => {
+    const { last } = models.upgrade;
+    const name = turnOf(last)?.name;
+    if (last?.state !== 'stopped' || name === undefined) return [];
+    const { version, step, cause } = last;
+    return [createAlert('amber', 'upgrade-stopped', { version, name, step, cause })];
+  };

@@ -1,0 +1,120 @@
+/** Alarms by mail where a gateway cannot send them: gateways with folders of their own over one real log, asking each other directly. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, it, type TestContext } from 'node:test';
+import type { RunLevel } from '#domain/admin/system/machine-events.ts';
+import { answerAlarmMail } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
+import { alarmWatch, type WatchParts } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
+import { writeRunLevel } from '#node/platform/levels/run-level.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const gone: ToldAlarm = {
+  ...{ code: 'gateway-gone', severity: 'amber', facts: {}, sentence: 'look', page: '/cluster' },
+  ...{ of: 'cluster', isUrgent: true },
+};
+let real: RealParts;
+before(async () => {
+  real = await realParts();
+});
+after(() => real?.stop());
+
+/** It has the turn for the alarms of the cluster, and there is a channel by mail. */
+async function gatewayWith(t: TestContext, ...others: { parts: WatchParts }[]) {
+  const layout = layoutOf(join(real.parts.layout.root, randomUUID().slice(0, 8)));
+  mkdirSync(layout.root);
+  openQueueKey(layout);
+  const { close: endSend } = await serveHeartbeat(layout.sendPulseSocket, assert.ifError);
+  t.after(endSend);
+  const parts: WatchParts = {
+    ...{ ...real.parts, layout, leads: async () => true },
+    fetch: { post: () => assert.fail('there is no webhook') },
+    gateways: {
+      ask: (ask) =>
+        Promise.all(others.map(async (_, at) => ({ node: `${at}`, name: '', answer: await ask(`${at}`) }))),
+    },
+    others: {
+      waiting: async (node, question) =>
+        JSON.stringify(await answerAlarmMail(others[Number(node)]!.parts, JSON.parse(question))),
+    },
+  };
+  const watching = { ...real.parts, alarmWatch: alarmWatch(parts) };
+  const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
+  await alertsService(watching).setChannel(channel, real.by('cli'));
+  return {
+    parts,
+    endSend,
+    look: () => watching.alarmWatch.look([gone]),
+    setLevel: (level: RunLevel) => writeRunLevel(layout, { level, sinceMs: 0, actor: 'cli', reason: 'test' }),
+    queued: () => (existsSync(layout.queueReady) ? readdirSync(layout.queueReady).length : 0),
+    problems: async () => (await channelAlarms(watching)(0)).map(({ facts }) => facts.problem).join(),
+  };
+}
+
+it('leave once, from a gateway that is neither stopped nor without its process send', async (t) => {
+  const others = [await gatewayWith(t), await gatewayWith(t), await gatewayWith(t), await gatewayWith(t)];
+  const stopped = await gatewayWith(t, ...others);
+  for (const one of [stopped, others[0]]) one?.setLevel('stopped');
+  await others[1]?.endSend();
+  others[2]?.setLevel('draining');
+  await stopped.look();
+  await stopped.look();
+  assert.deepEqual(
+    [stopped, ...others].map((one) => one.queued()),
+    [0, 0, 0, 1, 0],
+  );
+  assert.equal(await stopped.problems(), '');
+});
+
+it('are a failing channel where no gateway can send, and leave as soon as one can', async (t) => {
+  const single = await gatewayWith(t);
+  single.setLevel('stopped');
+  await single.look();
+  real.advance(3_600_000);
+  await single.look();
+  assert.match(await single.problems(), /this gateway is stopped/);
+  single.setLevel('running');
+  await single.look();
+  assert.deepEqual([single.queued(), await single.problems()], [1, '']);
+});
+
+it('are taken from another gateway only for the address of a channel', async (t) => {
+  const { parts, queued } = await gatewayWith(t);
+  const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
+  assert.deepEqual(
+    [await answerAlarmMail(parts, { ask: 'alarm-mail', mail }), queued()],
+    [{ isQueued: false }, 0],
+  );
+});
+
+it('are a failing channel as soon as their mail domain is removed, and until it is back', async (t) => {
+  const { look, problems, queued } = await gatewayWith(t);
+  const [people, ours] = [usersService(real.parts), { domain: 'example.org' }];
+  await people.removeDomain(ours, real.by('cli'));
+  assert.match(await problems(), /the mail domain of it@example.org was removed/);
+  await look();
+  await people.addDomain(ours, real.by('cli'));
+  assert.deepEqual([queued(), await problems()], [0, '']);
+  await look();
+  assert.equal(queued(), 1);
+});
+
+it('are not saved anew for each figure that changes while they stand', async (t) => {
+  const { parts } = await gatewayWith(t);
+  const watch = alarmWatch(parts);
+  const saved = async (alarm: ToldAlarm): Promise<string> => {
+    await watch.look([alarm]);
+    return readFileSync(join(parts.layout.web, 'alarms.json'), 'utf8');
+  };
+  const first = await saved({ ...gone, facts: { minutes: 1 } });
+  assert.equal(await saved({ ...gone, facts: { minutes: 2 } }), first);
+  assert.match(await saved({ ...gone, severity: 'red', facts: { minutes: 3 } }), /"minutes":3/);
+});

@@ -1,0 +1,195 @@
+/** When alarms are told, and how often: over a real log and `keys`, to a webhook of the test, with a clock that the test moves. */
+import assert from 'node:assert/strict';
+import { createHmac, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { after, before, beforeEach, it } from 'node:test';
+import { ALARM_CHANNELS_STREAM } from '#domain/admin/operators/alert-channels.ts';
+import type { AlarmMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
+import {
+  type AlarmWatch,
+  alarmWatch,
+  type WatchParts,
+} from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { channelAlarms } from '#node/admin/features/monitoring/alerts/channel-alerts.ts';
+import type { ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const MINUTE_MS = 60_000;
+const SECRET = 'canary-secret-of-the-webhook';
+const stuck: ToldAlarm = {
+  code: 'queue-stuck',
+  severity: 'amber',
+  facts: {},
+  sentence: 'look',
+  page: '/q',
+  of: 'gateway',
+};
+const shared: ToldAlarm = { ...stuck, code: 'gateway-gone', of: 'cluster' };
+
+let real: RealParts;
+let url = '';
+let status = 200;
+let got: string[] = [];
+const hook = createServer(async (request, response) => {
+  const body = await text(request);
+  const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;
+  const isSigned =
+    signature === `v1,${createHmac('sha256', SECRET).update(`${id}.${time}.${body}`).digest('base64')}`;
+  const { alarms } = JSON.parse(body) as { alarms: AlarmMessage[] };
+  if (status === 200)
+    got.push(isSigned ? alarms.map(({ event, code }) => `${event} ${code}`).join(', ') : 'unsigned');
+  response.writeHead(status).end();
+});
+
+/** Of a gateway with a folder of its own; the same name again is a restart. */
+function watchOf(name: string = randomUUID(), more: Partial<WatchParts> = {}): AlarmWatch {
+  const { parts } = real;
+  return alarmWatch({
+    ...parts,
+    layout: { ...parts.layout, web: join(parts.layout.root, name) },
+    fetch: { post: (request) => guardedPost(request, allowedRanges(['127.0.0.1/32'])) },
+    leads: async () => true,
+    gateways: { ask: async () => [] },
+    others: { waiting: async () => null },
+    ...more,
+  });
+}
+const portOf = (watch: AlarmWatch) => alertsService({ ...real.parts, alarmWatch: watch });
+const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
+
+/** What the webhook gets from a look after so many minutes. */
+async function look(watch: AlarmWatch, minutes: number, ...alarms: ToldAlarm[]): Promise<string[]> {
+  real.advance(minutes * MINUTE_MS);
+  got = [];
+  await watch.look(alarms);
+  return got;
+}
+
+before(async () => {
+  real = await realParts();
+  await once(hook.listen(0, '127.0.0.1'), 'listening');
+  url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/canary-path`;
+});
+beforeEach(async () => {
+  status = 200;
+  await portOf(watchOf()).setChannel({ ...channel, target: url, secret: SECRET }, real.by('cli'));
+});
+after(async () => {
+  hook.close();
+  await real.stop();
+});
+
+it('tells an alarm once it has held, reminds of it, and tells its end once it has stayed away', async () => {
+  const watch = watchOf();
+  assert.deepEqual(
+    [await look(watch, 0, stuck), await look(watch, 1), await look(watch, 2, stuck)],
+    [[], [], []],
+  );
+  assert.deepEqual(await look(watch, 2, stuck), ['raised queue-stuck']);
+  assert.deepEqual(
+    [await look(watch, 1), await look(watch, 3, stuck), await look(watch, 600, stuck)],
+    [[], [], []],
+  );
+  assert.deepEqual(await look(watch, 24 * 60, stuck), ['reminder queue-stuck']);
+  assert.deepEqual(await look(watch, 1, { ...stuck, severity: 'red' }), ['raised queue-stuck']);
+  assert.deepEqual(
+    [await look(watch, 1), await look(watch, 5), await look(watch, 9)],
+    [[], ['ended queue-stuck'], []],
+  );
+  assert.deepEqual(
+    (await portOf(watch).history()).map(({ endedAtMs }) => endedAtMs !== null),
+    [true],
+  );
+});
+
+it('tells the urgent at once and together, and nothing again after a restart', async () => {
+  const urgent = [stuck, shared].map((alarm) => ({ ...alarm, isUrgent: true }));
+  assert.deepEqual(await look(watchOf('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
+  const again = watchOf('a');
+  assert.deepEqual(
+    [await look(again, 30), await look(again, 1, ...urgent), await look(again, 5, ...urgent)],
+    [[], [], []],
+  );
+});
+
+it('tells no end while it cannot see', async () => {
+  const watch = watchOf();
+  const blind = { ...stuck, code: 'log-unreachable' };
+  await look(watch, 0, { ...shared, isUrgent: true });
+  assert.deepEqual(
+    [await look(watch, 1, blind), await look(watch, 9, blind)],
+    [[], ['raised log-unreachable']],
+  );
+});
+
+it('tells no end of what has only got worse', async () => {
+  const watch = watchOf();
+  const [bad, worse] = ['one-copy', 'no-majority'].map((code) => ({ ...stuck, code, isUrgent: true }));
+  const told = [];
+  for (const alarm of [bad!, worse!, worse!, bad!, bad!]) told.push(...(await look(watch, 9, alarm)));
+  assert.deepEqual(told, ['raised one-copy', 'raised no-majority', 'ended no-majority']);
+});
+
+it('tells an alarm of the cluster from one gateway, and from the next when that one is gone', async () => {
+  let leader = 'one';
+  const [one, two] = ['one', 'two'].map((name) => watchOf(name, { leads: async () => leader === name }));
+  for (const watch of [one!, two!]) await look(watch, 0, shared, stuck);
+  assert.deepEqual(await look(one!, 2, shared, stuck), ['raised gateway-gone, raised queue-stuck']);
+  assert.deepEqual(await look(two!, 0, shared, stuck), ['raised queue-stuck']);
+  leader = 'two';
+  assert.deepEqual(await look(two!, 1, shared, stuck), ['raised gateway-gone']);
+  const cutOff = watchOf('three', { leads: () => Promise.reject(new Error('no quorum')) });
+  assert.deepEqual(await look(cutOff, 0, { ...shared, severity: 'red', isUrgent: true }), [
+    'raised gateway-gone',
+  ]);
+});
+
+it('shows a channel that fails, and tells it later what it has missed', async () => {
+  const watch = watchOf();
+  const failing = async () => channelAlarms({ ...real.parts, alarmWatch: watch })(0);
+  status = 503;
+  await look(watch, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
+  assert.deepEqual(
+    (await failing()).map(({ facts }) => facts),
+    [{ name: 'hook', problem: 'status 503' }],
+  );
+  await look(watch, 1, stuck);
+  await look(watch, 5, stuck);
+  status = 200;
+  assert.deepEqual(await look(watch, 15, stuck), ['raised queue-stuck, ended gateway-gone']);
+  assert.deepEqual(await failing(), []);
+});
+
+it('keeps address and secret sealed, and the secret from another address', async () => {
+  const watch = watchOf();
+  const port = portOf(watch);
+  const events = await real.parts.ledger.readStream(ALARM_CHANNELS_STREAM);
+  assert.equal(events.length, 1, 'the same again records nothing');
+  assert.doesNotMatch(Buffer.from(events[0]!.payload) + JSON.stringify(await port.channels()), /canary/);
+  await port.setChannel({ ...channel, least: 'red' }, real.by('cli'));
+  const urgent = { ...stuck, isUrgent: true };
+  assert.deepEqual(
+    [await look(watch, 0, urgent), await look(watch, 0, { ...urgent, severity: 'red' })],
+    [[], ['raised queue-stuck']],
+  );
+  await port.setChannel({ ...channel, target: `${url}/other` }, real.by('cli'));
+  got = [];
+  assert.deepEqual([await port.test(channel), got], [{ problem: null }, ['unsigned']]);
+});
+
+it('says what to do about an address that cannot be used', async () => {
+  const set = (kind: 'mail' | 'webhook' | 'syslog', target: string) =>
+    portOf(watchOf()).setChannel({ name: 'x', kind, target, least: 'red' }, real.by('cli'));
+  await assert.rejects(set('mail', 'it@partner.example'), /one of your mail domains/);
+  await assert.rejects(set('webhook', 'chat.example'), /https:/);
+  await assert.rejects(set('syslog', `unix:${real.parts.layout.root}/log`), /udp:/);
+  const closed = watchOf('closed', { fetch: { post: (request) => guardedPost(request, null) } });
+  assert.match((await portOf(closed).test(channel)).problem ?? '', /fetch\.allowPrivate/);
+});

@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { it } from 'node:test';
+import { askSources, createAlert, type ToldAlarm } from '#node/admin/server/api/alert-source.ts';
+import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
+import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+
+const failed: ToldAlarm = { code: 'a', severity: 'red', facts: {}, sentence: 'a', page: '/', of: 'cluster' };
+
+it('tells of a source of alarms that fails, and still tells what the others say', async () => {
+  const broken = () => Promise.reject(new Error('no disk'));
+  const [unknown, ...rest] = await askSources({ broken, sound: () => [failed] }, 0);
+  assert.deepEqual(
+    [unknown?.code, unknown?.facts],
+    ['alarms-unknown', { name: 'broken', reason: 'no disk' }],
+  );
+  assert.deepEqual(rest, [failed]);
+});
+
+it('links every alarm to a page that is there', () => {
+  const textOf = (pattern: string): string =>
+    globSync(pattern)
+      .map((file) => readFileSync(file, 'utf8'))
+      .join('');
+  const routes = textOf('admin-ui/src/**/*{router,routes}.{ts,tsx}');
+  const pages = [
+    ...textOf('node/admin/{server,features}/**/*.ts').matchAll(
+      /(?:\bpage: |\blocal\(|\bshared\()('\/[^']*')/g,
+    ),
+  ];
+  assert.ok(pages.length > 40, 'this test sees nothing');
+  assert.deepEqual(
+    pages.map(([, page = '']) => page).filter((page) => !routes.includes(page)),
+    [],
+  );
+});
+
+it('names the owner of a certificate only to whoever may list certificates', async (t) => {
+  const web = await runningWeb();
+  t.after(() => web.dispose());
+  const ending = { count: 1, name: 'anna@example.org', endsAtMs: Date.now() };
+  Object.assign(web.state.status, { ending, undecidedKeys: { count: 1, address: 'bob@partner.example' } });
+  for (const role of ['ca-operator', 'network-operator'] as const) {
+    await web.addOperator(role, [role]);
+    const client = webClient(web.url);
+    await client.signIn(role, PASSWORD);
+    const seen = JSON.stringify((await client.query('status.overview')).data);
+    assert.match(seen, /keys-undecided/);
+    assert.equal(/anna@|bob@/.test(seen), role === 'ca-operator');
+  }
+});
+
+it('builds the English text from the catalogue, with the plural form and the command', () => {
+  assert.match(
+    createAlert('amber', 'mails-held', { count: 1 }).sentence,
+    /^1 quarantined message needs .* Command: sealgate quarantine list$/,
+  );
+  const { sentence, page, of } = createAlert('red', 'directory-stale', {
+    name: 'hq',
+    hours: 30,
+    why: '{{name}}',
+  });
+  assert.match(
+    sentence,
+    /^The directory hq has not responded for 30 h.*\(\{\{name\}\}\).* sealgate directories test hq$/,
+  );
+  assert.deepEqual([page, of], ['/people', 'cluster']);
+});

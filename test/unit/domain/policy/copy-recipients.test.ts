@@ -1,0 +1,30 @@
+/** Who reads along, by the form of a rule book. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { otherReaders } from '#domain/policy/copy-recipients.ts';
+import { ruleBookSchema } from '#domain/policy/rule-set.ts';
+
+it('names whom copies, forwarded mail and alerts go to, each once', () => {
+  const to = (address: string): string[] => [address];
+  const book = ruleBookSchema.parse({
+    version: 1,
+    rules: [
+      {
+        name: 'Archive',
+        when: { always: true },
+        passes: [
+          { deliverTo: 'archive@example.org', actions: [{ do: 'nothing' }] },
+          {
+            actions: [
+              { do: 'nothing' },
+              { do: 'forward', to: to('boss@example.org') },
+              { do: 'alert', to: to('archive@example.org') },
+              { do: 'alert', to: to('dpo@example.org') },
+            ],
+          },
+        ],
+      },
+    ],
+  });
+  assert.deepEqual(otherReaders(book), ['archive@example.org', 'boss@example.org', 'dpo@example.org']);
+});

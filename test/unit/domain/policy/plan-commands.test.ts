@@ -1,0 +1,73 @@
+/** A command in the subject never takes away a protection that the mail has without it. */
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { compileRuleBook } from '#domain/policy/compile.ts';
+import { decide } from '#domain/policy/decide.ts';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
+
+const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+const rule = (name: string, when: object, ...actions: object[]): object => ({
+  name,
+  when,
+  passes: [{ actions }],
+});
+const PLAIN = rule('plain', { command: 'plain' }, { do: 'sign' });
+const REST = rule('rest', { direction: 'outgoing' }, ENCRYPT);
+
+function planned(
+  rules: object[],
+  more: object = {},
+  change: Partial<MailFacts> = {},
+  smime = true,
+): RecipientPlan {
+  const read = readRuleBook({ version: 1, commands: { plain: 'plain' }, ...more, rules });
+  assert.ok('book' in read, JSON.stringify(read));
+  const book = compileRuleBook(read.book);
+  const mail = {
+    zone: 'inside',
+    sender: 'alice@example.org',
+    author: 'alice@example.org',
+    commands: new Set(['plain']),
+    attachments: [],
+    ...change,
+  } as unknown as MailFacts;
+  const recipient = {
+    address: 'bob@partner.example',
+    isOurs: false,
+    possible: { smime, openpgp: false, pdf: false },
+    impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
+  } as unknown as RecipientFacts;
+  const view = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: ['plain'] };
+  return decide(() => book, view)[0]!;
+}
+
+describe('a command in the subject', () => {
+  it('does not free a mail from the encryption that another rule demands', () => {
+    const plan = planned([PLAIN, REST]);
+    assert.equal(plan.rule, 'rest');
+    assert.equal(plan.copies[0]?.protection.encrypt, 'smime');
+    assert.match(
+      formatReason(plan.reasons.at(-1) ?? ''),
+      /ignored: the rule 'plain' would remove the protection/,
+    );
+    assert.equal(planned([PLAIN, REST], {}, {}, false).end.kind, 'back-to-sender');
+    assert.equal(planned([PLAIN, rule('stop', { always: true }, { do: 'hold' })]).end.kind, 'hold');
+  });
+
+  it('is obeyed where it takes nothing away', () => {
+    const secure = rule('secure', { command: 'plain' }, ENCRYPT);
+    const open = rule('open', { direction: 'outgoing' }, { do: 'sign' });
+    assert.equal(planned([secure, open]).rule, 'secure');
+    assert.equal(planned([PLAIN, open]).rule, 'plain');
+    assert.equal(planned([PLAIN]).rule, 'plain');
+    assert.equal(planned([PLAIN, REST], {}, { isEncrypted: true }).rule, 'plain');
+  });
+
+  it('may do so where the rule book allows it', () => {
+    assert.equal(planned([PLAIN, REST], { commandsMayUnprotect: true }).rule, 'plain');
+  });
+});

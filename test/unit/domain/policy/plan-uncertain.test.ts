@@ -1,0 +1,149 @@
+/** What a directory has not said of somebody never takes away a protection. */
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { rulesInDoubt } from '#domain/policy/candidate-rules.ts';
+import { decide } from '#domain/policy/decide.ts';
+import {
+  type DecisionRecord,
+  decideWatched,
+  decisionIn,
+  decisionText,
+} from '#domain/policy/decision-record.ts';
+import { explainRules } from '#domain/policy/explain.ts';
+import type { PersonFacts, RecipientFacts, UnknownPerson } from '#domain/policy/facts.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { othersNamed } from '#domain/policy/referenced-addresses.ts';
+import { book, mail, partner } from './facts.ts';
+
+const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+const PLAIN = { do: 'nothing' };
+const BOARD = { group: { of: 'sender', is: 'Board' } };
+const rule = (name: string, when: object, ...actions: object[]): object => ({
+  name,
+  when,
+  passes: [{ actions }],
+});
+
+const silent: UnknownPerson = {
+  addresses: ['alice@example.org'],
+  because: 'silent',
+  directory: 'office',
+  otherwise: 'hold',
+  waitMs: 600_000,
+};
+const unknown = (change: Partial<UnknownPerson> = {}, groups: string[] = []): PersonFacts => ({
+  attributes: {},
+  groups,
+  unknown: { ...silent, ...change },
+});
+
+const viewOf = (senderPerson: PersonFacts, recipient: RecipientFacts = partner) => ({
+  mail: { ...mail, senderPerson },
+  recipients: [recipient],
+  past: [],
+  isPortalCopy: false,
+  wordsGiven: [],
+});
+
+const planned = (rules: object[], person: PersonFacts, recipient?: RecipientFacts): RecipientPlan =>
+  decide(() => book(rules), viewOf(person, recipient))[0]!;
+
+const ENCRYPTS = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, PLAIN)];
+/** Whoever is not in the group must encrypt: here it is the group that protects less. */
+const SPARES = [rule('board is free', BOARD, PLAIN), rule('rest', { always: true }, ENCRYPT)];
+
+describe('a person whom a silent directory knows', () => {
+  it('makes a mail wait, and holds it then, whichever way the rule is meant', () => {
+    for (const rules of [ENCRYPTS, SPARES]) {
+      const plan = planned(rules, unknown());
+      assert.equal(plan.end.kind, 'hold');
+      assert.match(plan.end.kind === 'hold' ? plan.end.reason : '', /^person-unknown: the directory office /);
+      assert.equal(plan.inDoubt?.waitMs, 600_000);
+      assert.equal(plan.copies.length, 0);
+    }
+  });
+
+  it('goes by the rule that the strictest of these rules applies, where that is set', () => {
+    for (const rules of [ENCRYPTS, SPARES]) {
+      const plan = planned(rules, unknown({ otherwise: 'strictest' }));
+      assert.equal(plan.copies[0]?.protection.encrypt, 'smime', rules === ENCRYPTS ? 'encrypts' : 'spares');
+      assert.match(formatReason(plan.reasons.at(-1) ?? ''), /the strictest of these rules applies/);
+    }
+    const without = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
+    assert.equal(planned(ENCRYPTS, unknown({ otherwise: 'strictest' }), without).end.kind, 'back-to-sender');
+  });
+
+  it('goes rather closed to a colleague than opened by the gateway', () => {
+    const client = {
+      possible: { smime: true, openpgp: false },
+      impossibleBecause: { smime: '', openpgp: '' },
+    };
+    const colleague: RecipientFacts = { ...partner, isOurs: true, client };
+    const rules = [
+      rule('board', BOARD, ENCRYPT),
+      rule('rest', { always: true }, { ...ENCRYPT, to: 'client' }),
+    ];
+    const plan = planned(rules, unknown({ otherwise: 'strictest' }), colleague);
+    assert.equal(plan.copies[0]?.protection.toClient, true, plan.reasons.map(formatReason).join('\n'));
+  });
+
+  it('holds a mail where no rule protects more in everything', () => {
+    const archive = { do: 'forward', to: ['archive@example.org'] };
+    const rules = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, { do: 'sign' }, archive)];
+    assert.equal(planned(rules, unknown({ otherwise: 'strictest' })).end.kind, 'hold');
+  });
+
+  it('stops no mail that the rules treat the same in any case, nor one of somebody in the group', () => {
+    const same = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, ENCRYPT)];
+    assert.equal(planned(same, unknown()).end.kind, 'delivered');
+    const inside = { all: [{ direction: 'internal' }, BOARD] };
+    const elsewhere = planned(
+      [rule('inside', inside, ENCRYPT), rule('rest', { always: true }, PLAIN)],
+      unknown(),
+    );
+    assert.equal(elsewhere.rule, 'rest');
+    assert.equal(planned(ENCRYPTS, unknown({}, ['Board'])).rule, 'board');
+    assert.equal(planned(ENCRYPTS, unknown({ isOld: true }, ['Board'])).end.kind, 'hold');
+  });
+
+  it('stays unknown under a not', () => {
+    const rules = [rule('others', { not: BOARD }, PLAIN), rule('rest', { always: true }, ENCRYPT)];
+    assert.equal(planned(rules, unknown()).end.kind, 'hold');
+    assert.equal(planned(rules, unknown({ otherwise: 'strictest' })).copies[0]?.protection.encrypt, 'smime');
+  });
+
+  it('is asked for only where the answer counts', () => {
+    const sides = (rules: object[]): string[] => [
+      ...rulesInDoubt(book(rules), { ...mail, senderPerson: unknown() }, partner, []).sides,
+    ];
+    assert.deepEqual(sides(ENCRYPTS), ['sender']);
+    assert.deepEqual(sides([rule('all', { always: true }, ENCRYPT), ...ENCRYPTS]), []);
+    const decided = { any: [BOARD, { direction: 'outgoing' }] };
+    assert.deepEqual(sides([rule('any', decided, ENCRYPT)]), []);
+    assert.deepEqual(sides([rule('other', { all: [BOARD, { direction: 'incoming' }] }, PLAIN)]), []);
+  });
+
+  it('has those known whom any of the rules would forward to', () => {
+    const to = (address: string): object[] => [PLAIN, { do: 'forward', to: [address] }];
+    const rules = [
+      rule('a', BOARD, ...to('a@example.org')),
+      rule('b', { always: true }, ...to('b@example.org')),
+    ];
+    const named = othersNamed(book(rules), { ...mail, senderPerson: unknown() }, partner, []);
+    assert.deepEqual(named, ['a@example.org', 'b@example.org']);
+  });
+
+  it('is told as such to who asks why, and decides the same in a replay', () => {
+    const person = unknown();
+    const [asked] = explainRules(book(ENCRYPTS).book, { ...mail, senderPerson: person }, partner);
+    assert.match(JSON.stringify(asked?.when), /no response from the directory office/);
+    const { view, plans } = decideWatched(() => book(ENCRYPTS), viewOf(person), []);
+    const record = decisionIn(decisionText({ view, plans } as unknown as DecisionRecord));
+    assert.deepEqual(
+      decide(() => book(ENCRYPTS), record.view),
+      plans,
+    );
+  });
+});

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { compileRuleBook } from '#domain/policy/compile.ts';
+import { DEFAULT_RULE_BOOK } from '#domain/policy/default-rule-set.ts';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { keysAskedFor } from '#domain/policy/required-keys.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
+
+const mail = {
+  zone: 'inside',
+  sender: 'alice@example.org',
+  author: 'alice@example.org',
+  senderIsOurs: true,
+  commands: new Set(),
+  isBounce: false,
+  header: () => [],
+  attachments: [],
+} as unknown as MailFacts;
+const partner: RecipientFacts = {
+  address: 'bob@partner.example',
+  isOurs: false,
+  enrolled: false,
+  possible: { smime: false, openpgp: false, pdf: true },
+  impossibleBecause: { smime: 'none', openpgp: 'none', pdf: '' },
+  hasPdfPassword: false,
+};
+
+function asked(rules: readonly object[] | null, change: Partial<RecipientFacts> = {}, facts = mail) {
+  const read =
+    rules === null ? { book: DEFAULT_RULE_BOOK } : readRuleBook({ version: 1, commands: {}, rules });
+  assert.ok('book' in read, JSON.stringify(read));
+  return keysAskedFor(compileRuleBook(read.book), facts, { ...partner, ...change }, []);
+}
+const rule = (when: object, ...actions: object[]) => ({ name: 'r', when, passes: [{ actions }] });
+const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
+
+describe('a key that is not known', () => {
+  it('is asked for when a rule would encrypt with it, also one that lets the mail leave in clear without', () => {
+    assert.deepEqual(asked(null), ['smime', 'openpgp']);
+    assert.deepEqual(asked([rule({ always: true }, encrypt('openpgp'))]), ['openpgp']);
+  });
+
+  it('is asked for when a condition looks at it', () => {
+    const rules = [
+      rule({ possible: 'smime' }, encrypt('smime')),
+      { ...rule({ always: true }, { do: 'nothing' }), name: 'last' },
+    ];
+    assert.deepEqual(asked(rules), ['smime']);
+  });
+
+  it('is not asked for when the decision does not depend on it', () => {
+    assert.deepEqual(asked([rule({ always: true }, { do: 'nothing' })]), []);
+    assert.deepEqual(asked([rule({ always: true }, encrypt('pdf', 'smime'))]), []);
+    assert.deepEqual(asked(null, { isOurs: true }), []);
+    assert.deepEqual(asked(null, {}, { ...mail, zone: 'outside' }), []);
+    assert.deepEqual(asked(null, { possible: { smime: false, openpgp: true, pdf: true } }), []);
+  });
+});

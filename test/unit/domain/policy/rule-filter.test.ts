@@ -1,0 +1,100 @@
+/** Many recipients of one mail: each gets the rule that a plain walk finds, and what is about the mail alone is asked once. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { rulesInDoubt } from '#domain/policy/candidate-rules.ts';
+import { chooseRule, compileRuleBook, isLetPast } from '#domain/policy/compile.ts';
+import { type MailFacts, type RecipientFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { keysAskedFor } from '#domain/policy/required-keys.ts';
+import { type RuleBook, ruleBookSchema } from '#domain/policy/rule-set.ts';
+import { book, mail, partner } from './facts.ts';
+import { randomBook, randomMail, randomRecipient } from './random-book.ts';
+
+const SEED = 20_261_226;
+const RUNS = 150;
+
+const rule = (name: string, when: unknown, word = 'nothing') => ({
+  name,
+  when,
+  passes: [{ actions: [{ do: word }] }],
+});
+const ABOUT_HEADER = Array.from({ length: 30 }, (_, n) =>
+  rule(`header ${n}`, { all: [{ direction: 'outgoing' }, { header: { name: `X-${n}` } }] }),
+);
+const LAST = rule('last', { always: true });
+const partners = Array.from({ length: 20 }, (_, n) => ({ ...partner, address: `p${n}@partner.example` }));
+
+function counting(): { facts: MailFacts; asked: string[] } {
+  const asked: string[] = [];
+  const header = (name: string): string[] => {
+    asked.push(name);
+    return [];
+  };
+  return { facts: { ...mail, header }, asked };
+}
+
+/** Long, and most of its rules fail: each holds only together with the next ones. */
+const longBook = fc.array(randomBook, { minLength: 6, maxLength: 8 }).map((books): RuleBook => {
+  const read = books.map((one) => ruleBookSchema.parse(one));
+  const all = read.flatMap(({ rules }) => rules);
+  const rules = all.map((one, n) => ({
+    ...one,
+    name: `rule ${n}`,
+    when: { all: all.slice(n, n + 3).map(({ when }) => when) },
+  }));
+  return { ...(read[0] as RuleBook), rules };
+});
+
+const SILENT = { directory: 'x', because: 'not-asked', addresses: [], waitMs: 0, otherwise: 'hold' } as const;
+const somebody = fc.tuple(randomRecipient, fc.boolean(), fc.boolean()).map(
+  ([one, enrolled, isUnknown]): RecipientFacts => ({
+    ...one,
+    enrolled,
+    ...(isUnknown && { person: { ...UNLISTED, unknown: SILENT } }),
+  }),
+);
+
+describe('the rules, asked for many recipients of one mail', () => {
+  it('say for each what they say when nobody was asked for before', () => {
+    const check = (written: RuleBook, facts: MailFacts, recipients: RecipientFacts[]): void => {
+      const compiled = compileRuleBook(written);
+      for (const [n, recipient] of recipients.entries()) {
+        const past = written.rules.filter((_, i) => i % 3 === n % 3).map(({ name }) => name);
+        const plain = compiled.rules.find(
+          (one) => one.matches(facts, recipient) && !isLetPast(one.rule, past),
+        );
+        assert.equal(chooseRule(compiled, facts, recipient, past), plain ?? null);
+        const alone = rulesInDoubt(compiled, { ...facts }, recipient, past);
+        assert.deepEqual(rulesInDoubt(compiled, facts, recipient, past), alone);
+      }
+    };
+    const recipients = fc.array(somebody, { minLength: 6 });
+    fc.assert(fc.property(longBook, randomMail, recipients, check), { seed: SEED, numRuns: RUNS });
+  });
+
+  it('look at the mail once for a rule that fails on the mail', () => {
+    const compiled = book([...ABOUT_HEADER, LAST]);
+    const [sure, inDoubt] = [counting(), counting()];
+    for (const recipient of partners) {
+      assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
+      assert.equal(rulesInDoubt(compiled, inDoubt.facts, recipient, []).rules.length, 1);
+    }
+    assert.deepEqual([sure.asked.length, inDoubt.asked.length], [ABOUT_HEADER.length, ABOUT_HEADER.length]);
+  });
+
+  it('ask nothing behind the rule that holds, or behind a part that fails', () => {
+    const guarded = rule('guarded', { all: [{ recipient: 'other.example' }, { header: { name: 'X-A' } }] });
+    const compiled = book([guarded, rule('first', { recipient: 'partner.example' }), ...ABOUT_HEADER]);
+    const { facts, asked } = counting();
+    for (const recipient of partners) chooseRule(compiled, facts, recipient, []);
+    assert.deepEqual(asked, []);
+  });
+
+  it('have a key looked for of everybody for whom a rule asks about it', () => {
+    const asking = rule('asking', { all: [{ possible: 'smime' }, { subjectContains: 'not there' }] });
+    const compiled = book([...ABOUT_HEADER, asking, LAST]);
+    const possible = { smime: false, openpgp: false, pdf: false };
+    for (const recipient of partners)
+      assert.deepEqual(keysAskedFor(compiled, mail, { ...recipient, possible }, []), ['smime']);
+  });
+});

@@ -1,0 +1,209 @@
+/** What a rule does beside protecting a mail: copies for others, notices, keys. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { compileRuleBook } from '#domain/policy/compile.ts';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { planRecipient, type RecipientPlan } from '#domain/policy/plan.ts';
+import { othersNamed } from '#domain/policy/referenced-addresses.ts';
+import { readRuleBook } from '#domain/policy/rule-set.ts';
+
+const mail: MailFacts = {
+  zone: 'inside',
+  listener: 'inside',
+  peerTls: false,
+  receivedAtMs: 0,
+  sender: 'alice@example.org',
+  author: 'alice@example.org',
+  whyNotOurs: '',
+  isBounce: false,
+  senderIsOurs: true,
+  senderEnrolled: false,
+  subject: 'Hello',
+  sizeBytes: 1000,
+  attachments: [],
+  priority: 'normal',
+  sensitivity: null,
+  labels: [],
+  isEncrypted: false,
+  isSigned: false,
+  isCalendar: false,
+  isSealed: false,
+  commands: new Set(),
+  header: () => [],
+};
+const facts = (address: string, has: readonly string[] = []): RecipientFacts => ({
+  address,
+  isOurs: address.endsWith('@example.org'),
+  enrolled: false,
+  possible: { smime: has.includes('smime'), openpgp: has.includes('openpgp'), pdf: true },
+  impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
+  hasPdfPassword: false,
+});
+const bob = facts('bob@partner.example', ['smime']);
+const deputy = facts('deputy@partner.example', ['openpgp']);
+const carol = facts('carol@example.org');
+const others = new Map(
+  [deputy, carol, facts('Carol@example.org'), facts('keyless@partner.example')].map((one) => [
+    one.address,
+    one,
+  ]),
+);
+
+const bookOf = (...passes: unknown[]) => {
+  const read = readRuleBook({ version: 1, rules: [{ name: 'x', when: { always: true }, passes }] });
+  assert.ok('book' in read, JSON.stringify(read));
+  return compileRuleBook(read.book);
+};
+const planOf = (passes: unknown[], recipient = bob, m: Partial<MailFacts> = {}): RecipientPlan =>
+  planRecipient(bookOf(...passes), { ...mail, ...m }, recipient, [], others);
+const copiesOf = ({ copies }: RecipientPlan) =>
+  copies.map(({ deliverTo, protection: { sign, encrypt } }) => [deliverTo, sign, encrypt]);
+
+const sign = { do: 'sign' };
+const encrypt = { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender' };
+const problemsOf = (actions: unknown[], pass = {}): string => {
+  const read = readRuleBook({
+    version: 1,
+    rules: [{ name: 'x', when: { always: true }, passes: [{ ...pass, actions }] }],
+  });
+  return 'problems' in read ? read.problems.map(({ message }) => message).join() : '';
+};
+
+describe('a forwarded mail', () => {
+  it('goes beside the recipient, to each protected with keys of their own', () => {
+    const plan = planOf([
+      { actions: [sign, encrypt, { do: 'forward', to: [deputy.address, 'Carol@example.ORG'] }] },
+    ]);
+    assert.deepEqual(copiesOf(plan), [
+      [bob.address, 'smime', 'smime'],
+      [deputy.address, 'openpgp', 'openpgp'],
+      // One of ours gets it as it lies behind the gateway.
+      ['Carol@example.org', null, null],
+    ]);
+    assert.equal(plan.copies[1]?.protectFor, deputy.address);
+  });
+
+  it('goes there in place of the recipient', () => {
+    const plan = planOf([
+      { actions: [sign, encrypt, { do: 'forward', to: [deputy.address], instead: true }] },
+    ]);
+    assert.deepEqual(copiesOf(plan), [[deputy.address, 'openpgp', 'openpgp']]);
+    assert.equal(plan.end.kind, 'delivered');
+  });
+
+  it('goes once to a recipient whom the rule names for others', () => {
+    const forward = { do: 'forward', to: ['Carol@example.org', deputy.address] };
+    const to = (action: object): unknown[] =>
+      planOf([{ actions: [{ do: 'nothing' }, action] }], carol).copies.map(({ deliverTo }) => deliverTo);
+    assert.deepEqual(to(forward), [carol.address, deputy.address]);
+    assert.deepEqual(to({ ...forward, instead: true }), ['Carol@example.org', deputy.address]);
+  });
+
+  it('waits as a whole, and is never sent in clear, when one of them has no key', () => {
+    for (const to of ['keyless@partner.example', 'nobody.knows@partner.example']) {
+      const plan = planOf([{ actions: [sign, encrypt, { do: 'forward', to: [to] }] }]);
+      assert.deepEqual(copiesOf(plan), []);
+      assert.equal(plan.end.kind === 'hold' && plan.end.reason.includes(to), true, JSON.stringify(plan.end));
+    }
+  });
+
+  it('never takes out of the house in clear what was opened here', () => {
+    const incoming = {
+      zone: 'outside',
+      sender: 'eve@else.example',
+      author: null,
+      isEncrypted: true,
+    } as const;
+    const forward = { do: 'forward', to: [deputy.address] };
+    const plain = planOf([{ actions: [{ do: 'decrypt' }, forward] }], carol, incoming);
+    assert.deepEqual(
+      plain.copies.map((copy) => [copy.deliverTo, copy.decrypt]),
+      [
+        [carol.address, true],
+        [deputy.address, false],
+      ],
+    );
+    const anew = planOf(
+      [
+        { actions: [{ do: 'decrypt' }, { do: 'verify' }] },
+        { actions: [{ do: 'decrypt' }, encrypt, { ...forward, instead: true }] },
+      ],
+      carol,
+      incoming,
+    );
+    assert.deepEqual(copiesOf(anew).at(-1), [deputy.address, null, 'openpgp']);
+    assert.equal(anew.copies.at(-1)?.decrypt, true);
+  });
+});
+
+describe('a mail forwarded to another organisation on this gateway', () => {
+  it('is treated as one that leaves, also when it came from outside', () => {
+    const other = { ...facts('clerk@example.org', ['smime']), organisation: 'town' };
+    const incoming = { zone: 'outside', author: null, isEncrypted: true } as const;
+    const copyBy = (...actions: object[]) => {
+      const book = bookOf({ actions: [...actions, { do: 'forward', to: [other.address] }] });
+      const own = { ...carol, organisation: 'hospital' };
+      const plan = planRecipient(book, { ...mail, ...incoming }, own, [], new Map([[other.address, other]]));
+      const { decrypt, protection } = plan.copies.at(-1)!;
+      return { decrypt, encrypt: protection.encrypt };
+    };
+    assert.deepEqual(copyBy({ do: 'decrypt' }), { decrypt: false, encrypt: null });
+    const anew = { ...encrypt, otherwise: 'clear' };
+    assert.deepEqual(copyBy({ do: 'decrypt' }, anew), { decrypt: true, encrypt: 'smime' });
+  });
+});
+
+describe('notices and keys', () => {
+  it('are asked for whatever becomes of the mail', () => {
+    const asks = [{ do: 'acknowledge' }, { do: 'alert', to: ['soc@example.org'] }];
+    for (const end of [{ do: 'hold' }, { do: 'backToSender' }, { do: 'delete' }, { do: 'nothing' }]) {
+      const plan = planOf([{ actions: [end, ...asks] }]);
+      assert.equal(plan.asks?.acknowledge, true);
+      assert.deepEqual(plan.asks?.alertTo, ['soc@example.org']);
+    }
+    assert.equal(planOf([{ actions: [encrypt] }]).asks, undefined);
+  });
+
+  it('are made for people of ours only', () => {
+    const keysFor = (who: string, recipient: RecipientFacts) =>
+      planOf([{ actions: [{ do: 'nothing' }, { do: 'makeKeys', for: who }] }], recipient).asks?.makeKeys;
+    const kinds = ['smime', 'openpgp'];
+    assert.deepEqual(keysFor('sender', bob), [{ address: 'alice@example.org', kinds }]);
+    assert.deepEqual(keysFor('recipient', carol), [{ address: carol.address, kinds }]);
+    assert.equal(keysFor('recipient', bob), undefined);
+  });
+
+  it('know a subject that outsiders do not see', () => {
+    assert.equal(planOf([{ actions: [{ ...encrypt, headers: 'hidden' }] }]).asks?.hidesSubject, true);
+  });
+
+  it('name people of whom facts are asked', () => {
+    const alert = { do: 'alert', to: ['soc@example.org'] };
+    const book = bookOf({ actions: [encrypt, alert, { do: 'forward', to: [deputy.address] }] });
+    assert.deepEqual(othersNamed(book, mail, bob, []), ['soc@example.org', deputy.address]);
+    assert.deepEqual(othersNamed(book, mail, bob, [], ['forward']), [deputy.address]);
+  });
+});
+
+describe('a pass', () => {
+  it('is refused when nothing in it says what becomes of the mail', () => {
+    assert.match(
+      problemsOf([{ do: 'alert', to: ['soc@example.org'] }]),
+      /must be combined with an action for the message/,
+    );
+    assert.match(
+      problemsOf([{ do: 'makeKeys', for: 'sender' }]),
+      /must be combined with an action for the message/,
+    );
+    assert.equal(problemsOf([{ do: 'nothing' }, { do: 'alert', to: ['soc@example.org'] }]), '');
+  });
+
+  it('forwards nothing that it holds, returns or deletes', () => {
+    const forward = { do: 'forward', to: ['x@example.org'], instead: true };
+    assert.match(problemsOf([{ do: 'hold' }, forward]), /sends nothing beside 'hold'/);
+    assert.match(
+      problemsOf([{ do: 'nothing' }, forward], { deliverTo: 'y@example.org' }),
+      /exclude each other/,
+    );
+  });
+});

@@ -1,0 +1,21 @@
+/** A disk that fills: told before mail is refused, and a load balancer learns when it is. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { alarmsOf, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { healthy } from '../../../../support/node/admin/server/demo-ports.ts';
+
+const GB = 1024 ** 3;
+
+for (const [freeBytes, freeBytesMin, severity, ready] of [
+  [48 * GB, GB / 16, undefined, true],
+  [GB / 2, GB / 16, 'amber', true],
+  [GB / 32, GB / 16, 'red', false],
+  [15 * GB, 10 * GB, 'amber', true],
+  [9 * GB, 10 * GB, 'red', false],
+] as const) {
+  it(`with ${freeBytes / GB} GB free of at least ${freeBytesMin / GB}: ${severity ?? 'no alarm'}`, () => {
+    const status = { ...healthy, spool: { ...healthy.spool, freeBytes, freeBytesMin } };
+    const alarm = alarmsOf(status, Date.now()).find(({ code }) => code === 'spool-nearly-full');
+    assert.deepEqual([alarm?.severity, isReady(status)], [severity, ready]);
+  });
+}

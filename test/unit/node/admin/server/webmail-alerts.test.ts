@@ -1,0 +1,72 @@
+/** Alarms of webmail: a short silence is none, one of two servers is enough, and mail in general does not depend on it. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { alarmsOf, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { webmailHealth } from '#node/admin/features/monitoring/status/webmail-health.ts';
+import type { WebmailServerState } from '#node/storage/queue/webmail-state.ts';
+import { healthy } from '../../../../support/node/admin/server/demo-ports.ts';
+
+const GB = 1024 ** 3;
+const NOW = Date.UTC(2026, 11, 20);
+const MINUTE = 60_000;
+
+const counts = { mailboxes: 1, items: 2, itemsBytes: 3, posts: 0, freeBytes: 50 * GB, freeBytesMin: GB / 4 };
+const well: WebmailServerState = { name: 'one', problem: null, seenAtMs: NOW, counts, behindSinceMs: null };
+const troubled = (kind: NonNullable<WebmailServerState['problem']>['kind'], minutes: number) => ({
+  ...well,
+  problem: { kind, text: 'no answer', sinceMs: NOW - minutes * MINUTE },
+});
+
+const alarmsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] => {
+  const status = { ...healthy, webmail: { servers, mails: 4, refusedPosts } };
+  assert.equal(isReady(status), true);
+  return alarmsOf(status, NOW).map(({ severity, code }) => `${severity} ${code}`);
+};
+
+for (const [what, servers, expected] of [
+  ['a server that answers', [well], []],
+  ['a silence of two minutes', [troubled('away', 2)], []],
+  ['a silence of three minutes', [troubled('away', 3)], ['red webmail-away']],
+  ['the silence of one of two', [troubled('away', 3), { ...well, name: 'two' }], ['amber webmail-away']],
+  ['a server that was set up anew', [troubled('unknown', 0)], ['red webmail-strange']],
+  ['another server in its place', [troubled('another', 0)], ['red webmail-strange']],
+  ['damaged data', [troubled('damaged', 0)], ['red webmail-damaged']],
+  ['a full disk', [troubled('full', 0)], ['red webmail-full']],
+  ['little room', [{ ...well, counts: { ...counts, freeBytes: GB / 2 } }], ['amber webmail-full']],
+  [
+    'a page whose certificate ends in a week',
+    [{ ...well, counts: { ...counts, pageEndsAtMs: NOW + 7 * 1440 * MINUTE } }],
+    ['amber webmail-certificate'],
+  ],
+  [
+    'one whose certificate has ended',
+    [{ ...well, counts: { ...counts, pageEndsAtMs: NOW - MINUTE } }],
+    ['red webmail-certificate'],
+  ],
+  [
+    'one that is good for a month',
+    [{ ...well, counts: { ...counts, pageEndsAtMs: NOW + 30 * 1440 * MINUTE } }],
+    [],
+  ],
+  ['mails that it lacks', [{ ...well, behindSinceMs: NOW - 5 * MINUTE }], ['amber webmail-behind']],
+  ['mails that it has lacked for a moment', [{ ...well, behindSinceMs: NOW - MINUTE }], []],
+] as const) {
+  it(`${what}: ${expected.join(', ') || 'no alarm'}`, () => {
+    assert.deepEqual(alarmsWith([...servers]), expected);
+  });
+}
+
+it('answers that could not be taken are an alarm of their own', () => {
+  assert.deepEqual(alarmsWith([well], 1), ['amber webmail-answers']);
+});
+
+it('a state file of another version says nothing, and breaks nothing', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-state-'));
+  const webmailState = join(folder, 'webmail.json');
+  writeFileSync(webmailState, JSON.stringify({ v: 2, servers: [{ name: 'dmz' }] }));
+  assert.equal(webmailHealth({ webmailState }, { deferred: [] }), null);
+  rmSync(folder, { recursive: true });
+});
